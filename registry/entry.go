@@ -28,7 +28,7 @@ const (
 
 	EntryPolicy EntryType = 64
 	EntryZone   EntryType = 65
-	EntrySeal   EntryType = 255 // holds the root of the map over all entries before it
+	EntrySeal   EntryType = 255 // a seal holds the root of the map that covers all earlier entries
 )
 
 var entryNames = [256]string{

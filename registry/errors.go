@@ -15,18 +15,18 @@ type Kind = jws.Kind
 
 // The kinds of error.
 const (
-	Invalid      = jws.Invalid          // malformed, or breaks a rule that needs no state
+	Invalid      = jws.Invalid          // the input is malformed, or breaks a rule that does not depend on any state
 	Unauthorised = Kind("unauthorised") // the request is not authenticated
 	Forbidden    = Kind("forbidden")    // the signer is not allowed to do this
 	BadSignature = jws.BadSignature     // the signature does not match the content and the key
 	NotFound     = Kind("not-found")    // no such record, operation or strand
-	Conflict     = Kind("conflict")     // based on outdated state, such as an old prev or cursor
+	Conflict     = Kind("conflict")     // the request is based on outdated state, such as an old "prev" value or cursor
 	Gone         = Kind("gone")         // deactivated or erased
-	TooLarge     = jws.TooLarge         // exceeds a documented limit; checked before parsing
+	TooLarge     = jws.TooLarge         // the input exceeds a documented limit, which is checked before parsing
 	Misdirected  = Kind("misdirected")  // another country is responsible; see Error.Country
 	Quota        = Kind("quota")        // too many operations or requests; see Error.RetryAfter
 	Unverifiable = Kind("unverifiable") // the response could not be verified or parsed
-	Unavailable  = Kind("unavailable")  // temporary failure; retrying is safe
+	Unavailable  = Kind("unavailable")  // the failure is temporary, and a retry is safe
 	Suspended    = Kind("suspended")    // from a resolver: the country is suspended or has left the root zone
 	InTransit    = Kind("moved")        // from a resolver: the passport is moving to Error.Country
 	Stale        = Kind("stale")        // from a resolver: the country's response is genuine, but too old
@@ -35,17 +35,22 @@ const (
 
 // Error is the error for a rejected or failed request. Detail says what was wrong, where, and what was expected.
 type Error struct {
-	Kind       Kind
-	Detail     string
-	Head       OpID          // Conflict: the head of the record; may be empty
-	Country    Country       // Misdirected: the responsible country. Unavailable or Stale, from a resolver: the failed country
-	Endpoints  []string      // Misdirected: base URLs of the responsible country's nodes, if known
-	RetryAfter time.Duration // Quota, Unavailable: when to try again; 0 if unknown
+	Kind   Kind
+	Detail string
+	// Head is the record's head, in a Conflict error. It may be empty.
+	Head OpID
+	// Country is the responsible country, in a Misdirected error. In a resolver's Unavailable or Stale error, it is the country
+	// that failed.
+	Country Country
+	// Endpoints lists the base URLs of the responsible country's nodes, in a Misdirected error. It is empty if they are unknown.
+	Endpoints []string
+	// RetryAfter says when to try again after a Quota or Unavailable error. It is 0 if that is unknown.
+	RetryAfter time.Duration
 
 	// If a request's cursor is not in the registry's history, as after a restore, the Conflict error sets After or MinIndex. The
 	// value is the wire.Cursor to use instead, as text.
-	After    string // event stream: discard all events after this cursor, and resume from it
-	MinIndex string // for min_index: writes after this index are lost
+	After    string // for an event stream: the client must discard all events after this cursor, and resume from it
+	MinIndex string // for the min_index parameter: the writes after this index are lost
 
 	// Lost marks an Unverifiable error from a resolver that has detected a lost write. The resolver had verified a change, but a
 	// restored registry has since sent a valid proof without that change.

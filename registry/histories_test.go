@@ -33,12 +33,12 @@ type step struct {
 	Status     string `json:"status,omitempty"`
 	Acceptance string `json:"acceptance,omitempty"`
 
-	Known      bool    `json:"known,omitempty"` // a duplicate: returns the original result and changes nothing
-	Error      Kind    `json:"error,omitempty"` // must be refused with this kind, and change nothing
+	Known      bool    `json:"known,omitempty"` // the step is a duplicate, which returns the original result and changes nothing
+	Error      Kind    `json:"error,omitempty"` // the step must fail with this kind of error, and change nothing
 	Head       OpID    `json:"head,omitempty"`  // the head that a conflict error must name
 	Country    Country `json:"country,omitempty"`
 	RetryAfter int64   `json:"retryAfterMillis,omitempty"`
-	Says       string  `json:"says,omitempty"` // a substring of our error message; other implementations may differ
+	Says       string  `json:"says,omitempty"` // a substring of this implementation's error message (others may word it differently)
 }
 
 // finalState is the expected state of a record after the last step.

@@ -24,7 +24,7 @@ type Keyring []KeySpan
 type KeySpan struct {
 	ID   string       `json:"id"`
 	Key  jws.Multikey `json:"key"`
-	From Millis       `json:"from"` // registry time at which it was first listed
+	From Millis       `json:"from"` // the registry time at which the key was first listed
 
 	// Until is the registry time at which the key was retired, or 0 while it is in use. For a stolen key, Until is the declared
 	// time of the theft, or 0 if all the key's signatures are void.
@@ -64,7 +64,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		}
 
 		for _, k := range listed {
-			if k.Retired == nil { // assume that o removes the key; the next loop corrects this if o lists the key
+			if k.Retired == nil { // assume that o removes the key (the next loop corrects this if o lists the key)
 				ends[k.Key] = keyEnd{stolen: true}
 				removed[name{k.ID, k.Key}] = true
 			}
@@ -139,9 +139,11 @@ func (s KeySpan) validBetween(latest, earliest Millis) bool {
 
 // Logged says when and how a provider's acceptance or withdrawal entered the log of the passport's country.
 type Logged struct {
-	Time    Millis
-	Abroad  bool // the provider is foreign, so the proof of its keys may have been minutes old
-	Carried bool // imported in a move: Time is the time of arrival, so only iat says when it was signed
+	Time   Millis
+	Abroad bool // the provider is foreign, so the proof of its keys may have been minutes old
+	// Carried is true if the statement was imported when the passport moved. Time is then the time of the arrival, so only the
+	// statement's iat says when it was signed.
+	Carried bool
 }
 
 // Logged describes how an acceptance of one of this passport's strands entered the log. logCountry is the country that

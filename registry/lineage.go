@@ -27,7 +27,7 @@ type Lineage struct {
 	Kind    RecordKind
 	Status  Status
 	Head    OpID
-	Seq     uint64 // seq of the head; the numbering includes undone operations
+	Seq     uint64 // the head's seq (undone operations are numbered too)
 	Created Millis
 	Updated Millis // registry time of the head
 
@@ -54,8 +54,10 @@ type EffectiveOperation struct {
 	Seq    uint64
 	Time   Millis // registry time
 	Signer jws.Multikey
-	Base   uint64 // seq of the operation that contains the base: the record before this operation
-	Strong bool   // signed by the base's strongest rotation key, so it cannot be undone
+	// Base is the seq of the operation that contains the base record. The base record is the record as it was before this
+	// operation.
+	Base   uint64
+	Strong bool // the base record's strongest rotation key signed the operation, so it cannot be undone
 
 	// First is the strongest rotation key of the base, or empty if Strong is set. No key outranks First, so this operation cannot
 	// be undone once First has signed a later operation on the stack.
@@ -66,7 +68,7 @@ type EffectiveOperation struct {
 type Env struct {
 	Home   Home
 	Now    Millis // the registry time of the operation's log entry
-	Clock  Millis // the leader's clock, which iat is compared with; 0 means Env.Now
+	Clock  Millis // the leader's clock, with which iat is compared (0 means Env.Now)
 	Policy *Policy
 
 	// CountUndone makes undone operations count towards quotas, as they do below cluster version 7.

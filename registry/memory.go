@@ -20,7 +20,7 @@ type Memory interface {
 // checkOf returns the Memory key for verifying text with key. key is empty if text itself names the signer's key.
 func checkOf(key jws.Multikey, text []byte) (check [sha256.Size]byte) {
 	h := sha256.New()
-	h.Write([]byte(key + "\n")) // unambiguous, because a valid key contains no newline
+	h.Write([]byte(key + "\n")) // the newline is an unambiguous separator, because a valid key contains none
 	h.Write(text)
 	h.Sum(check[:0])
 	return check

@@ -28,12 +28,12 @@ type modelOp struct {
 	time   Millis
 	base   *modelOp // the operation that contains the previous record; nil for a create operation
 
-	refunded   bool // it was undone, and no longer counts towards the quotas
-	gaveRefund bool // it is a recovery that has refunded quota
+	refunded   bool // the operation was undone, and no longer counts towards the quotas
+	gaveRefund bool // the operation is a recovery that has refunded quota
 }
 
 const (
-	noRank      = 99               // the rank of a key that is not a rotation key: weaker than all
+	noRank      = 99               // the rank of a key that is not a rotation key, and so is weaker than any rotation key
 	modelWindow = 72 * 3600 * 1000 // ms
 	modelKnown  = Kind("known")
 )

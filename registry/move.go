@@ -24,10 +24,13 @@ const (
 
 // Move is a passport's move to another country, begun by a transfer operation that was not undone.
 type Move struct {
-	Seq     uint64 // seq of the transfer operation
-	To      Country
-	Closed  Millis // when the source closed the passport, in its registry time; 0 until then
-	Arrived Millis // when the passport arrived, in the destination's registry time; 0 until then, and always 0 at the source
+	Seq uint64 // seq of the transfer operation
+	To  Country
+	// Closed is when the source closed the passport, in the source's registry time. It is 0 until then.
+	Closed Millis
+	// Arrived is when the passport arrived, in the destination's registry time. It is 0 until then, and is always 0 at the
+	// source.
+	Arrived Millis
 }
 
 // LastMove returns the newest move, or the zero Move. l can be nil.
@@ -117,7 +120,7 @@ type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
 	From Country `json:"from"` // the source country
-	Seal Digest  `json:"seal"` // the map root in the seal with which the source proves the closing
+	Seal Digest  `json:"seal"` // the map root in the seal that proves that the source has closed the passport
 	Iat  int64   `json:"iat"`
 }
 
@@ -233,7 +236,9 @@ type Step struct {
 	Country Country
 	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
 	Seq     uint64    // seq of the operation, or of the move's transfer
-	Move    int       // index in Lineage.Moves: the move that this step is part of, or the next move after this operation
+	// Move is an index in Lineage.Moves. If the step is part of a move, it identifies that move. If the step is an operation, it
+	// identifies the next move.
+	Move int
 }
 
 // Steps yields the history of a passport that is not erased, oldest first.

@@ -48,7 +48,7 @@ type Operation struct {
 	Signer      jws.Multikey
 	Disclosures []Disclosure
 	message     jws.Message
-	record      []byte // the record as signed; part of the payload
+	record      []byte // the part of the payload that holds the record, exactly as signed
 	signature   error  // nil if the signature is good, or was not checked
 }
 

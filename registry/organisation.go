@@ -133,7 +133,8 @@ const (
 	ProviderSuspended   Withheld = "provider-suspended"
 	ProviderRevoked     Withheld = "provider-revoked"
 	ProviderDeactivated Withheld = "provider-deactivated"
-	ProviderForeign     Withheld = "provider-foreign" // accepted by a foreign provider, whose endpoint only a resolver can prove
+	// ProviderForeign means that a foreign provider has accepted the strand. Only a resolver can prove that provider's endpoint.
+	ProviderForeign Withheld = "provider-foreign"
 
 	// Only resolvers return the following reasons, which concern a foreign provider's country.
 	CountryUnreachable  Withheld = "country-unreachable"
@@ -144,7 +145,9 @@ const (
 // ProviderView holds the facts about a provider that Withhold needs. Known reports whether the organisation exists. Reachable
 // reports whether its country's registry could be queried, and is always true for a local provider.
 type ProviderView struct {
-	Foreign   bool // registered in another country, which was not queried; the other fields are empty
+	// Foreign is true if the provider is registered in another country, and that country was not queried. The other fields are
+	// then empty.
+	Foreign   bool
 	Known     bool
 	Reachable bool
 	Status    Status

@@ -19,7 +19,7 @@ type Policy struct {
 	Accreditation  []jws.Multikey `json:"accreditation"`         // 1–5 keys that sign statuses and the next policy
 	Service        []jws.Multikey `json:"service,omitempty"`     // see Restricts
 	Checkpoint     []string       `json:"checkpoint,omitempty"`  // the log's keys, as signed-note verifier keys
-	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h; less only on test networks
+	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h, except on test networks
 	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // how far iat may be from the leader's clock
 	PerHour        int            `json:"operationsPerHour"`     // this quota and the next two apply per record
 	PerDay         int            `json:"operationsPerDay"`

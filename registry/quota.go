@@ -74,7 +74,8 @@ func (l *Lineage) refund(since Millis, env Env) {
 
 	var kept []Counted
 	for _, c := range l.Recent {
-		if c.Time >= since && c.Act == Deactivate { // still counts as a deactivation, or the deactivation quota could never be reached
+		// An undone deactivation still counts as a deactivation. Otherwise the deactivation quota could never be reached.
+		if c.Time >= since && c.Act == Deactivate {
 			c.Undone = true
 		}
 		neverRefunded := c.Act == Recover || c.Act == Create

@@ -27,8 +27,9 @@ type Replay struct {
 	disclosures   map[Digest]Disclosure
 	accreditation Accreditation
 	acceptances   map[Digest]*AcceptanceState
-	keyring       *atomic.Pointer[Keyring] // organisations only; built lazily, and reset by each operation
-	latestIat     int64
+	// keyring is used only for organisations. It is built on demand, and each operation resets it.
+	keyring   *atomic.Pointer[Keyring]
+	latestIat int64
 
 	compacted      uint64 // how many operations Compact has shrunk
 	compactedBytes int    // the estimated memory of those operations
@@ -36,7 +37,7 @@ type Replay struct {
 
 // Accepted is an operation in a record's history. Undone reports whether a later recover operation has undone it.
 type Accepted struct {
-	Operation *Operation // with all disclosures that it was sent with, even expired ones
+	Operation *Operation // includes all the disclosures that were sent with the operation, even expired ones
 	Time      Millis     // registry time
 	Undone    bool
 }
@@ -47,7 +48,7 @@ type Outcome struct {
 	Name  OpID
 	Seq   uint64 // the operation's seq; 0 for a statement
 	Time  Millis // registry time at which the object was accepted
-	Known bool   // a duplicate, which changed nothing
+	Known bool   // the object is a duplicate, and changed nothing
 }
 
 // NewReplay returns an empty history that applies the same rules as a registry whose current policy is p. It retains p without
@@ -144,7 +145,9 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	v, err = r.lineage.Check(op, Env{ // oldest quota rule: a past history may arrive at a registry of any cluster version
+	// For a past history, CountUndone selects the oldest quota rule, because the history may arrive at a registry of any cluster
+	// version.
+	v, err = r.lineage.Check(op, Env{
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,
 		Held: func(d Digest) (Disclosure, bool) { found, ok := held[d]; return found, ok && !r.past },

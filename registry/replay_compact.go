@@ -48,7 +48,7 @@ const (
 	stringHeader      = 16
 	digestBytes       = 48
 	keyBytes          = 500 // a listed key, and its parsed form in Replay.keys
-	bytesPerSigned    = 4   // per byte of signed text; covers the text, its decoded parts and the parsed record
+	bytesPerSigned    = 4   // memory per byte of signed text, including its decoded parts and the parsed record
 )
 
 // sharing returns a copy of r that reuses an earlier record's memory wherever the two are equal. It also returns the estimated

@@ -85,7 +85,7 @@ func (r *Replay) AccreditedUses() []Purpose {
 	if _, status := r.Accreditation(); status != OrgActive || r.lineage.Status != Active {
 		return nil
 	}
-	named, _ := r.RecordAt(r.accreditation.Seq) // cannot fail: an active status refers to this operation
+	named, _ := r.RecordAt(r.accreditation.Seq) // this cannot fail, because an active status refers to this operation
 	return AccreditedUses(r.InForce(), named)
 }
 

@@ -81,7 +81,7 @@ var grantScenarios = map[string]scenario{
 			old := use(&Bounds{Life: 90}, purchases, biometric)
 			added := use(nil, purchases)
 			s.mustApply("a", s.draft(Create, shop(s, old)))
-			s.wantAccreditedUses() // none before the first status statement
+			s.wantAccreditedUses() // no uses are accredited before the first status statement
 
 			s.mustSetStatus(s.draftStatus(OrgActive, 1))
 			s.wantAccreditedUses(old)

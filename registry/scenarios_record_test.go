@@ -424,7 +424,7 @@ var strandScenarios = map[string]scenario{
 		s.wantHeld(y)
 
 		s.wait(window)
-		s.mustApply("b", s.draft(Update, passport(s, "a b", y, x))) // x's disclosure has expired: its digest is a decoy
+		s.mustApply("b", s.draft(Update, passport(s, "a b", y, x))) // x's disclosure has expired, so its digest is a decoy
 		s.wantHeld(y)
 
 		s.mustApply("b", s.draft(Update, passport(s, "a b", x)), x)

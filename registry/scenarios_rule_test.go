@@ -36,11 +36,11 @@ var sequenceScenarios = map[string]scenario{
 	}},
 	"invalid_signer": {"update and deactivate are signed by a key of the rotation in force", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
-		s.wantRefused(Forbidden, "rotation", "c", s.draft(Update, passport(s, "a b c"))) // key c tries to add itself
+		s.wantRefused(Forbidden, "rotation", "c", s.draft(Update, passport(s, "a b c"))) // key "c" tries to add itself
 		s.wantRefused(Forbidden, "rotation", "grant-1", s.draft(Update, passport(s, "a b")))
 		s.wantRefused(Forbidden, "rotation", "c", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draft(Update, passport(s, "a")))
-		s.wantRefused(Forbidden, "rotation", "b", s.draft(Update, passport(s, "a b"))) // key b has been removed
+		s.wantRefused(Forbidden, "rotation", "b", s.draft(Update, passport(s, "a b"))) // key "b" has been removed
 	}},
 	"invalid_seq": {"seq is one more than that of the head", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a")))
@@ -59,7 +59,7 @@ var sequenceScenarios = map[string]scenario{
 		s.wantRefused(Conflict, string(s.head()), "a", content)
 		content.Prev = OpIDOf(sha256.Sum256(nil))
 		s.wantRefused(Conflict, string(s.head()), "a", content)
-		s.wantRefused(Conflict, string(s.head()), "b", content) // b may not sign, but the conflict comes first
+		s.wantRefused(Conflict, string(s.head()), "b", content) // key "b" may not sign, but the conflict is reported first
 	}},
 	"invalid_race": {"of two operations for one head, one wins", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -80,7 +80,7 @@ var sequenceScenarios = map[string]scenario{
 		s.mustApply("a", s.draftRecover(theft, passport(s, "a b", x)), x)
 		s.wait(time.Hour) // the iat values are now too old for new operations
 		s.wantKnown(create)
-		s.wantKnown(theft) // still a duplicate after it was undone
+		s.wantKnown(theft) // the theft is still a duplicate after it was undone
 
 		s.mustApply("a", s.draft(Deactivate, nil))
 		s.wantKnown(create)
@@ -160,7 +160,7 @@ var recoverScenarios = map[string]scenario{
 		op := s.mustApply("c", s.draft(Update, passport(s, "x c")))
 		recoverByB := s.mustApply("b", s.draftRecover(op, passport(s, "b y")))
 		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(recoverByB, passport(s, "x")))
-		s.wantRefused(Forbidden, "rotation", "x", s.draftRecover(recoverByB, passport(s, "x"))) // x ranks first only in the undone record
+		s.wantRefused(Forbidden, "rotation", "x", s.draftRecover(recoverByB, passport(s, "x"))) // "x" ranks first only in the undone record
 	}},
 	"invalid_recover_after_72h": {"1 ms after 72 h it is too late", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
@@ -171,10 +171,10 @@ var recoverScenarios = map[string]scenario{
 	"invalid_recover_rank": {"only a stronger key of the rotation below can undo", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b c")))
 		op := s.mustApply("b", s.draft(Update, passport(s, "d b c")))
-		s.wantRefused(Forbidden, "stronger", "b", s.draftRecover(op, passport(s, "b"))) // b cannot undo its own operation
-		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(op, passport(s, "c"))) // c is weaker than b
-		s.wantRefused(Forbidden, "rotation", "d", s.draftRecover(op, passport(s, "d"))) // d was added by op itself
-		s.wantRefused(Forbidden, "rotation", "e", s.draftRecover(op, passport(s, "e"))) // e was never a rotation key
+		s.wantRefused(Forbidden, "stronger", "b", s.draftRecover(op, passport(s, "b"))) // key "b" cannot undo its own operation
+		s.wantRefused(Forbidden, "stronger", "c", s.draftRecover(op, passport(s, "c"))) // key "c" is weaker than key "b"
+		s.wantRefused(Forbidden, "rotation", "d", s.draftRecover(op, passport(s, "d"))) // op itself added key "d"
+		s.wantRefused(Forbidden, "rotation", "e", s.draftRecover(op, passport(s, "e"))) // key "e" was never a rotation key
 		s.wantRefused(Forbidden, "rotation", "grant-1", s.draftRecover(op, passport(s, "e")))
 
 		s.mustApply("a", s.draftRecover(op, passport(s, "a b c")))
@@ -295,7 +295,7 @@ var deactivationScenarios = map[string]scenario{
 		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil))
 
 		s.now = (start + 2000).Add(window)                          // the deactivation was at start + 2000 ms
-		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil)) // exactly 72 h: it can still be undone
+		s.wantRefused(Forbidden, "until", "b", s.draft(Erase, nil)) // at exactly 72 h, the deactivation can still be undone
 		s.wantRefused(Forbidden, "rotation", "a", s.draftRecover(deactivation, passport(s, "a")))
 
 		s.now++

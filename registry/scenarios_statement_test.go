@@ -51,7 +51,7 @@ var organisationScenarios = map[string]scenario{
 			s.mustApply("a", s.draft(Update, r))
 			s.wantOrgStatus(OrgPending)
 			s.mustApply("a", s.draft(Update, organisation(s, "a b", "Vault & Sons")))
-			s.wantOrgStatus(OrgActive) // back to the accredited identity
+			s.wantOrgStatus(OrgActive) // the organisation has its accredited identity again
 			s.wait(time.Hour)
 		}
 
@@ -252,7 +252,7 @@ var acceptanceScenarios = map[string]scenario{
 		s.submitAcceptance(Forbidden, "is placed with", "sign-q", "sign-1", s.draftAcceptance(other, x)) // x is public, so this leaks nothing
 		s.submitAcceptance(NotFound, "no disclosed strand", "sign-q", "sign-1", s.draftAcceptance(other, y))
 		s.submitAcceptance(BadSignature, "", "sign-q", "sign-1", s.draftAcceptance(vault, x))
-		s.submitAcceptance(BadSignature, "", "p", "sign-1", s.draftAcceptance(vault, x)) // p is the provider's rotation key
+		s.submitAcceptance(BadSignature, "", "p", "sign-1", s.draftAcceptance(vault, x)) // key "p" is the provider's rotation key
 		s.submitAcceptance(Forbidden, "sign key", "sign-1", "sign-2", s.draftAcceptance(vault, x))
 		s.submitAcceptance(NotFound, "not known here", "sign-1", "sign-1", s.draftAcceptance(unknownProvider(), x))
 		s.submitAcceptance(Forbidden, "not an active record", "grant-1", "grant-1", s.draftAcceptance(person, x))

@@ -39,7 +39,8 @@ func parseStatement(raw []byte, typ string, content any) (Statement, error) {
 		return Statement{}, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", got, typ)
 	}
 
-	if typ == TypPolicy { // operators keep policies in files, so check the format version
+	// Check the format version, because operators keep policies in files that another release may have written.
+	if typ == TypPolicy {
 		if err := formatversion.CheckJSON("the policy", msg.Payload(), 1); err != nil {
 			return Statement{}, invalid("%v", err)
 		}

@@ -22,7 +22,7 @@ type StatusContent struct {
 	Sub    ID        `json:"sub"`
 	Head   OpID      `json:"head"` // the organisation's operation that the registry's operator reviewed
 	Status OrgStatus `json:"status"`
-	Epoch  uint64    `json:"epoch"` // starts at 1; rises when the legal identity changes
+	Epoch  uint64    `json:"epoch"` // starts at 1, and rises when the legal identity changes
 	Reason string    `json:"reason,omitempty"`
 	Iat    int64     `json:"iat"`
 }
@@ -165,10 +165,10 @@ type AcceptanceEnv struct {
 	Clock          Millis // the leader's clock; 0 means Now
 	Policy         *Policy
 	Passport       *Lineage // the lineage of the statement's subject; nil if there is no such record
-	Strand         *Strand  // the strand that the statement names; nil unless the current record discloses it
+	Strand         *Strand  // the strand that the statement names, or nil unless the current record discloses it
 	Provider       *Lineage
 	ProviderRecord *Record
-	Signature      error // result of Acceptance.Verify; nil if the proposer has verified it
+	Signature      error // the result of Acceptance.Verify, or nil if the proposer has already verified the signature
 }
 
 // Check validates the acceptance a in the order given in registry/FORMAT.md, and returns the strand's new state. s is the

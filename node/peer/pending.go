@@ -32,7 +32,7 @@ type pendingConns struct {
 // Indexes into link.groups. Index 0 is the top-level group.
 const (
 	addressGroup  = 1 // the connections from the same address
-	progressGroup = 2 // the connections from that address in the same state: idle or handshaking
+	progressGroup = 2 // the connections from the same address that are also in the same state (idle or handshaking)
 )
 
 // addrCounts counts the unauthenticated connections from one address.
@@ -70,7 +70,7 @@ func (s *pendingConns) add(l *link) (evicted *link) {
 		return nil
 	}
 
-	evicted = slices.MinFunc(s.waiting, evictionOrder) // on a tie MinFunc returns the first, which is the oldest
+	evicted = slices.MinFunc(s.waiting, evictionOrder) // on a tie, MinFunc returns the first link, and the first is the oldest
 	s.remove(evicted)
 	s.evictions++
 	return evicted

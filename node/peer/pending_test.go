@@ -65,7 +65,9 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 
 				for range 10 {
 					time.Sleep(300 * time.Millisecond) // the flood reconnects meanwhile
-					synctest.Wait()                    // let the flood settle, or it could evict the member before the member's first byte
+					// Let the flood settle. Otherwise it could evict the member's connection before the member has sent its first
+					// byte.
+					synctest.Wait()
 					conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
 					if err != nil {
 						t.Fatal(err)
@@ -92,7 +94,9 @@ func (r remote) RemoteAddr() net.Addr { return r.addr }
 func TestOldestConnectionOfLargestGroupIsEvicted(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, add, remaining string // lists of addresses: "!" marks a started handshake, and 10.0.0.1 is a member
+		// add and remaining are lists of addresses. A "!" marks a connection that has started its handshake. 10.0.0.1 is a
+		// member's address.
+		name, add, remaining string
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},
 		{"the oldest", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5", "1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5"},

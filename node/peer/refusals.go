@@ -33,7 +33,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	level := slog.LevelWarn
 	if _, routine := errors.AsType[routineRefusal](reason); routine {
 		level = slog.LevelInfo
-		host += " routine" // a separate rate limit, so that routine refusals cannot suppress a warning
+		host += " routine" // use a separate rate limit, so that routine refusals cannot suppress a warning
 	}
 
 	if suppressed, ok := m.refusals.AllowLogLine(host, time.Now()); ok {

@@ -28,7 +28,7 @@ func (m *Mesh) rememberPeerCert(l *link, conn *tls.Conn, usage x509.ExtKeyUsage)
 // with its current certificate.
 func (m *Mesh) closeUnverified(now time.Time) {
 	id := m.identity.Load()
-	if id == nil { // Open rejected the files, so there are no connections
+	if id == nil { // Open rejected the certificate files, so there are no connections
 		return
 	}
 

@@ -93,7 +93,7 @@ func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 		reload()
 		honest := dial(n2, n1, kindRaft)
 		for _, conn := range intruderConns {
-			ping(t, conn) // its certificate is still trusted
+			ping(t, conn) // the intruder's certificate is still trusted
 		}
 
 		// Step 3: trust only the new CA. This must close the intruder's connections, but not the honest node's.

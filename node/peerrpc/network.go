@@ -100,10 +100,13 @@ var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 
 // NodeProfile is a node's description of itself, which "dcann cluster status" shows. Only the operator may see it.
 type NodeProfile struct {
-	ConfiguredPeers []Peer            `cbor:"1,keyasint,omitempty"` // the 'node' setting that the next start would read
-	Settings        map[string]string `cbor:"2,keyasint,omitempty"` // the settings in use that usually match on all voters, keyed by name
-	Warnings        []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as the certificate check
-	Notes           []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error
+	// ConfiguredPeers is the value of the "node" setting that the node would read at its next start.
+	ConfiguredPeers []Peer `cbor:"1,keyasint,omitempty"`
+	// Settings holds the node's current values of the settings that are usually the same on all voters. The key is the setting's
+	// name.
+	Settings map[string]string `cbor:"2,keyasint,omitempty"`
+	Warnings []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as the certificate check
+	Notes    []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error
 
 	Certificate *wire.NodeCertificate `cbor:"5,keyasint,omitempty"` // the certificate in use
 

@@ -33,7 +33,7 @@ type ClusterDir struct {
 	members  []member // the existing nodes that Open found
 
 	policy        []byte // the signed policy, ending in a newline
-	accreditation []byte // accreditation key as PEM; nil if the policy was signed elsewhere
+	accreditation []byte // the accreditation key as PEM, or nil if the policy was signed elsewhere
 	checkpointKey []byte // contents of the checkpoint key file
 	authority     *peer.CertificateAuthority
 	trusted       []byte // PEM certificates of all CAs that the nodes trust
@@ -70,7 +70,7 @@ func (d *ClusterDir) publishedTrust() []byte {
 	if text := d.extras.files["witnesses"]; err != nil || text != nil {
 		return outbound.StripCredentials(text)
 	}
-	text, _ := proof.TrustOnly(key) // the key is well formed
+	text, _ := proof.TrustOnly(key) // TrustOnly cannot fail, because the key is well formed
 	return text
 }
 

@@ -30,7 +30,7 @@ type CountryOptions struct {
 	Operator, Contact string
 	Members           []string // the root zone's board members, each as NAME=KEY
 	Servers           []Server // from ParseServers
-	CheckpointKey     string   // a key name for the keyring; empty to generate a key
+	CheckpointKey     string   // names a key in the keyring (if empty, a key is generated)
 	ManualFounding    bool     // require "dcann cluster found" even for a test country
 }
 

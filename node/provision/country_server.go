@@ -22,7 +22,8 @@ var serverSettings string
 
 const (
 	settingsDir = "etc/dcann/"
-	backupFlags = settingsDir + "backup.env" // read by the backup timers; earlier releases kept the age public key in it
+	// backupFlags is the file that the backup timers read. Earlier releases kept the age public key in it.
+	backupFlags = settingsDir + "backup.env"
 )
 
 // Server is one machine of a country. Each runs a node, an auditor and a resolver. Each has its own auditor because clients
@@ -30,8 +31,9 @@ const (
 type Server struct {
 	Node
 	Domain string
-	First  bool // also runs the zone's keeper, the witness, the gate and the wallet host
-	Single bool // the only server, created without --node; host names and paths omit its name
+	First  bool // this server also runs the zone's keeper, the witness, the gate and the wallet host
+	// Single is true if this is the only server and was created without --node. Host names and paths then omit the server's name.
+	Single bool
 
 	BackupRecipient string // an age public key
 }

@@ -25,7 +25,7 @@ import (
 type extras struct {
 	settings map[string]string // keyed by name; values may contain nodePlaceholder
 	files    map[string][]byte // contents of files to copy, keyed by setting name
-	cert     [2]string         // paths of --tls-cert and --tls-key; may contain nodePlaceholder
+	cert     [2]string         // the paths from --tls-cert and --tls-key, which may contain nodePlaceholder
 }
 
 // nodePlaceholder is replaced by each node's name.
@@ -45,8 +45,9 @@ type NodeOptions struct {
 	TLSCert, TLSKey string   // paths of the HTTPS certificate and key, which are copied
 	Zone            []string // URLs or directories of the root zone
 	ZoneRoot        string   // path of the root zone's trusted root file, which is copied
-	Witnesses       string   // path of a trust file; its copy gets a line for the registry's log
-	Settings        []string // any other settings, as NAME=VALUE
+	// Witnesses is the path of a trust file. The file is copied, and a line for the registry's log is added to the copy.
+	Witnesses string
+	Settings  []string // any other settings, as NAME=VALUE
 }
 
 // apply adds the options to d.extras. If the cluster has a checkpoint key, the caller must first set that key in d.
@@ -61,7 +62,7 @@ func (d *ClusterDir) apply(o NodeOptions) (err error) {
 		locations := slices.Clone(o.Zone)
 		for i, location := range locations {
 			if !strings.Contains(location, "://") {
-				locations[i], _ = filepath.Abs(location) // the caller made --dir absolute in the same way
+				locations[i], _ = filepath.Abs(location) // ignore the error, because the same call has already succeeded for --dir
 			}
 		}
 		x.settings["zone"] = strings.Join(locations, ",")
@@ -115,7 +116,8 @@ func (d *ClusterDir) readWitnesses(path string) ([]byte, error) {
 		return nil, err
 	}
 
-	if !bytes.Contains(text, []byte(key)) { // append, so that line numbers in errors match the file
+	// Add the log's line at the end, so that line numbers in errors match the original file.
+	if !bytes.Contains(text, []byte(key)) {
 		text = fmt.Appendf(bytes.TrimRight(text, "\n"), "\nlog %s\n", key)
 	}
 

@@ -49,7 +49,7 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 		}
 	}
 
-	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // dir may exist if it is empty
+	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) { // dir may already exist, but only if it is empty
 		return err
 	}
 	return durable.Rename(tmp, dir)

@@ -25,9 +25,9 @@ type ClusterOptions struct {
 	Country      string
 	ChangePolicy func(*registry.Policy) error
 
-	CheckpointKey string // a key name for the keyring; empty to generate a key
+	CheckpointKey string // names a key in the keyring (if empty, a key is generated)
 	LogHost       string
-	LogHostChosen bool // LogHost was set explicitly; required in a non-test country
+	LogHostChosen bool // LogHost was set explicitly, as it must be except in a test country
 }
 
 // NewClusterDir generates the keys and settings of a new registry. It writes nothing.

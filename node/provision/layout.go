@@ -27,8 +27,8 @@ const (
 // Node describes a node for which "dcann cluster init" writes files.
 type Node struct {
 	Name    string
-	Address string // host:port at which the other nodes reach it
-	Listen  string // listen address for the other nodes; empty means Address
+	Address string // the host:port at which the other nodes reach this node
+	Listen  string // where this node listens for the other nodes (if empty, at Address)
 	HTTP    string // host:port of the public listener
 	Replica bool
 }

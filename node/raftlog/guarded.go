@@ -57,7 +57,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // later writes return err, and the node stops because of it
+	g.stopNode(err, err) // the first argument fails later writes, and the second is the reason for stopping
 	runtime.Goexit()
 	return err
 }
@@ -81,7 +81,7 @@ func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	case g.awaitsReplacements:
 		g.stopNode(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
 			"and cannot write their replacements: %w", err))
-	case !isFull(err) && !errors.Is(err, boltlog.ErrBadChecksum): // ErrBadChecksum: corrupted in transit, and nothing was written
+	case !isFull(err) && !errors.Is(err, boltlog.ErrBadChecksum): // an entry corrupted in transit is rejected before any write
 		g.stopNode(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
 	return err

@@ -45,12 +45,14 @@ type Log struct {
 	path    string
 	open    func(path string) (File, error)
 	fail    func(error)
-	syncDir func(dir string) error // vfsutil.SyncDir; tests inject failures here
+	syncDir func(dir string) error // vfsutil.SyncDir, unless a test replaces it to inject failures
 
-	size              sizeEstimate
-	times             prometheus.Histogram  // durations of StoreLogs
-	writingSince      atomic.Int64          // start of Raft's current write, in ns since openedAt; 0 if idle
-	exclusiveSince    atomic.Int64          // start of the current RunExclusively call, in ns since openedAt; 0 if none
+	size  sizeEstimate
+	times prometheus.Histogram // durations of StoreLogs
+	// writingSince is when Raft's current write began, in nanoseconds since openedAt. It is 0 if no write is running.
+	writingSince atomic.Int64
+	// exclusiveSince is when the current RunExclusively call began, in nanoseconds since openedAt. It is 0 if no call is running.
+	exclusiveSince    atomic.Int64
 	lowestOverwritten atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
 	full              atomic.Bool           // the last write failed because the disk was full
 	openedAt          time.Time             // base time for writingSince and exclusiveSince
@@ -196,7 +198,7 @@ func (l *Log) DeleteRange(firstIndex, lastIndex uint64) error {
 		})
 	}
 
-	for ; firstIndex <= lastIndex; firstIndex += deleteBatch { // oldest first, so that a crash leaves no gap
+	for ; firstIndex <= lastIndex; firstIndex += deleteBatch { // delete the oldest entries first, so that a crash leaves no gap
 		upTo := min(firstIndex+deleteBatch-1, lastIndex)
 		if err := l.write(func() error { return l.file.DeleteRange(firstIndex, upTo) }); err != nil {
 			return err

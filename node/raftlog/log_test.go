@@ -271,7 +271,7 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 		}
 	}
 
-	store(t, s, 301, 310, 2) // must go to the new file
+	store(t, s, 301, 310, 2) // these entries must go to the new file
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

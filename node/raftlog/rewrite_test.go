@@ -126,7 +126,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 // Entries are appended, overwritten and deleted while the log's file is rewritten, again and again.
 func TestRewriteDoesNotLoseConcurrentWrites(t *testing.T) {
 	t.Parallel()
-	s := newLog(t, 500, 1<<40) // 500 entries; the huge durable index lets any prefix be deleted
+	s := newLog(t, 500, 1<<40) // store 500 entries, with a durable index so high that any prefix may be deleted
 	want := termsOf(t, s)
 	stop := make(chan struct{})
 	var writer sync.WaitGroup

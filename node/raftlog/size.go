@@ -9,10 +9,11 @@ import "sync"
 // Entries that this process writes are sized with boltCost. The entries found at startup are assumed to share the file's size
 // evenly.
 type sizeEstimate struct {
-	mu      sync.Mutex
-	samples []sample // in ascending order; the first sample is just before the log's first entry
-	last    uint64   // index of the last entry
-	total   int64    // running total of bytes appended; deletions do not reduce it
+	mu sync.Mutex
+	// samples is in ascending order. The first sample lies just before the log's first entry.
+	samples []sample
+	last    uint64 // index of the last entry
+	total   int64  // the total bytes ever appended, including those since deleted
 }
 
 // sample records the running total, in bytes, just after the entry at index was appended.

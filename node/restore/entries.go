@@ -28,7 +28,9 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangeFileHeader
-	before registry.Millis // time of the last entry before this file; setting --until to it omits this file
+	// before is the time of the last entry that precedes this file. A restore with that time as its --until value omits this
+	// file.
+	before registry.Millis
 }
 
 // fileEntry is a Raft entry from a change file.
@@ -59,7 +61,7 @@ type entryQueue struct {
 	bytes   int          // total size of the unapplied entries
 
 	evidence evidence
-	tape     *tape           // records entries that may have to be reapplied; nil if there are none
+	tape     *tape           // a recording of the entries that may have to be applied again, or nil
 	last     *fileEntry      // the last applied entry, or nil
 	lastTime registry.Millis // the latest entry time in the state
 	files    int             // how many files were applied, in whole or in part

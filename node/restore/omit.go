@@ -140,7 +140,7 @@ func (o *omitter) flush() error {
 			case result.BadSignature && (commandPosition{e.Entry.Index, i}).isAfter(o.entries.evidence.proved):
 				return fmt.Errorf("the signature in Raft entry %d is valid only under a key that nothing proves: the files are forged",
 					e.Entry.Index)
-			case !was.Changed || was.Partial: // the original registry acknowledged no write
+			case !was.Changed || was.Partial: // the original registry did not acknowledge this command as a write
 			case e.omitted[i] && e.original.Commands[i].Type == state.ZoneCommand:
 				o.report(e, i, "no checkpoint covers it; the leader repeats it by itself")
 			case e.omitted[i]:

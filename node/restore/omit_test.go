@@ -21,7 +21,7 @@ func TestRestoreOmitsOnlyUnverifiableWrites(t *testing.T) {
 	first := c.add(c.zone())
 	c.add(seal())
 	sealed := c.now
-	c.add(c.zone()) // between the seal and its checkpoint
+	c.add(c.zone()) // this entry lies between the seal and the seal's checkpoint
 	c.add(c.checkpoint(c.logKey))
 	c.now += 120_000
 	c.add(c.operation(nil))
@@ -237,7 +237,8 @@ func TestRestoreKeepsVerifiableWritesAfterLastCheckpoint(t *testing.T) {
 
 func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 	defer func(before int) { maxIdleTapeBytes = before }(maxIdleTapeBytes)
-	maxIdleTapeBytes = 0 // so that these voters roll back to a later entry than the first voter
+	// Make these voters roll back to a later entry than the first voter did.
+	maxIdleTapeBytes = 0
 
 	noZone := func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {
 		return nil, errors.New("the zone is down")

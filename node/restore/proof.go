@@ -39,7 +39,7 @@ type TrustConfig struct {
 
 // evidence collects the checkpoints and suspect commands that a replay has seen so far.
 type evidence struct {
-	signers []signer // one element per run of checkpoints with the same key
+	signers []signer // one element for each series of consecutive checkpoints with the same key
 
 	// These fields track the first suspect command after the last checkpoint's seal. The command is in beforeSeal if a later seal
 	// follows it, and otherwise in afterSeal. A new checkpoint clears only beforeSeal, because a checkpoint does not cover the
@@ -77,8 +77,10 @@ func (e *evidence) lastCheckpoint() *state.Publication {
 
 // signer is a run of consecutive checkpoints that are signed with the same key.
 type signer struct {
-	last   *state.Publication
-	before registry.Millis // an --until value that excludes the run; 0 if it starts in the full backup
+	last *state.Publication
+	// before is an --until value that excludes these checkpoints from a restore. It is 0 if the first of them is in the full
+	// backup.
+	before registry.Millis
 }
 
 // finding is a suspect command, which a restore accepts only if a checkpoint covers it.

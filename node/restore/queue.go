@@ -14,7 +14,7 @@ type backupQueue struct {
 	env       backups.Env
 	plan      backups.RestorePlan
 	waiting   []backups.Backup // best first; never empty
-	postponed map[string]bool  // keyed by path; see backups.IsAbandonedRead
+	postponed map[string]bool  // the paths of backups that were already postponed (see backups.IsAbandonedRead)
 	firstErr  error
 }
 

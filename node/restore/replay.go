@@ -31,7 +31,7 @@ type Result struct {
 	LastWrite     wire.Time      // the latest time of an entry in the state
 	Warnings      []string
 
-	OmittedWrites  int           // number of writes in the files that were not restored; each is reported
+	OmittedWrites  int           // how many writes in the files were not restored (each one is reported)
 	OmittedRecords []registry.ID // the first 1000 records that those writes affected
 }
 
@@ -149,7 +149,7 @@ type replayer struct {
 	store   *fsm.RestoringState
 	result  *Result
 
-	foreign  []backups.ChangeFile // files of unknown timelines; see partitionByTimeline
+	foreign  []backups.ChangeFile // the files from unknown timelines (see partitionByTimeline)
 	entries  entryQueue
 	index    uint64          // Raft index of the last entry read, which may still be queued
 	latest   registry.Millis // the latest time among the entries read so far
@@ -157,7 +157,7 @@ type replayer struct {
 	unusable []unusableFile
 
 	postponed map[string]bool // the paths of files that were already postponed: see backups.IsAbandonedRead
-	suspects  map[string]bool // nodes with a failed file, keyed by backup series
+	suspects  map[string]bool // the backup series in which a file has failed (each node has its own series)
 }
 
 // unusableFile is a change file that failed verification. Another node's file may have the same entries.

@@ -14,7 +14,7 @@ import (
 func TestRestoreToleratesOverlappingAndDamagedFiles(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
-		files, further string // files in the destination, and in a second directory
+		files, further string // "files" go into the destination, and "further" into a second directory
 		until          time.Time
 		index          uint64
 		says           string

@@ -42,7 +42,7 @@ func DescribeTimelineConflict(timelines state.Timelines, stored []backups.Timeli
 	lineage := TimelineIDs(timelines)
 	own := CurrentTimelineID(timelines)
 
-	for _, t := range slices.Backward(stored) { // newest first, as the most likely conflict
+	for _, t := range slices.Backward(stored) { // check the newest first, because it is the most likely to conflict
 		i := slices.Index(lineage, t.ID)
 		switch {
 		case t.ID == "" || t.ID == own:

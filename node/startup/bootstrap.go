@@ -94,7 +94,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 			}
 		}
 		if waitingFor == nil {
-			return nil // admitted as a non-voter, so no majority depends on this node
+			return nil // this node was admitted as a non-voter, so no majority depends on it
 		}
 
 		b.reportWait(waitingFor)
@@ -189,7 +189,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 
 	var missing errtext.List
 	var refusals []string // the errors of the nodes that did not admit this node
-	runningPeer := ""     // a node whose cluster has run
+	runningPeer := ""     // the name of a node whose cluster has already run
 	var forbidden error   // why that cluster refuses to admit this node
 	mismatch := ""        // describes a node with a different list of founding members
 	for _, reply := range replies {
@@ -249,7 +249,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 // a leader. Otherwise it returns nil.
 func (b *startup) lostMajority(replies []PollResult) (names []string) {
 	lost := map[string]bool{b.cfg.Name: true}
-	var newest HelloReply // the reply with the latest voter list, among nodes with usable data
+	var newest HelloReply // among the nodes with usable data, the reply with the latest voter list
 	for _, reply := range replies {
 		switch hello := reply.Hello; {
 		case reply.Err != nil:

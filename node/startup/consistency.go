@@ -27,7 +27,7 @@ func (d *NodeStorage) alignLogWithSnapshot() error {
 	snapshotIndex, snapshotTerm, installed := d.StateDir.InstalledSnapshotIndexAndTerm()
 	index, term := d.State.AppliedIndexAndTerm()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
-		return nil // the state is not from a snapshot or backup, or has applied entries since
+		return nil // the state does not come from a snapshot or backup, or has applied entries since then
 	}
 	return d.Log.AlignWithSnapshot(index, term)
 }

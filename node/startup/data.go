@@ -27,9 +27,10 @@ type NodeStorage struct {
 	StateDir       *fsm.Dir        // nil if this node cannot install snapshots
 	HighWaterMarks *HighWaterMarks // the last entry that each member is known to have applied
 
-	node     string        // name of the node
-	dir      string        // directory of the Raft log
-	own      identity      // which node owns these data; does not change while Raft runs
+	node string // name of the node
+	dir  string // directory of the Raft log
+	// own identifies the node that owns these data. It does not change while Raft runs.
+	own      identity
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
 

@@ -45,7 +45,7 @@ type HelloReply struct {
 	RegistryID         []byte `cbor:"11,keyasint,omitempty"` // random ID of the node's registry; nil below cluster version 2
 	HasData            bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
 	ConfigurationIndex uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
-	RolledBack         bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
+	RolledBack         bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back, so the node is waiting for admission
 
 	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is running "dcann cluster found" on the node
 	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller

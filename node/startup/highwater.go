@@ -17,7 +17,7 @@ import (
 // example to a snapshot of its disk. A node may legitimately start afresh, as when it rejoins with an empty disk. That begins a
 // new generation of its data, to which the older high-water marks do not apply.
 type HighWaterMark struct {
-	Generation uint64 `cbor:"1,keyasint"` // the Raft term in which the data's generation began
+	Generation uint64 `cbor:"1,keyasint"` // the Raft term in which this generation of the node's data began
 	Index      uint64 `cbor:"2,keyasint"`
 	Term       uint64 `cbor:"3,keyasint"` // term of the entry at Index
 }
@@ -119,7 +119,7 @@ func (d *NodeStorage) OwnHighWaterMark() HighWaterMark {
 func (d *NodeStorage) CoversHighWaterMark(known HighWaterMark) bool {
 	switch index, _ := d.State.AppliedIndexAndTerm(); {
 	case d.own.Generation != known.Generation:
-		return d.own.Generation > known.Generation // a newer generation is a fresh start; an older one is a rollback
+		return d.own.Generation > known.Generation // a newer generation means a fresh start, and an older one means a rollback
 	case known.Index <= index:
 		return true
 	}

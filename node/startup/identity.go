@@ -43,7 +43,7 @@ func (d *NodeStorage) Generation() uint64 { return d.own.Generation }
 
 // MarkRolledBack records that the data were rolled back, and so lack entries that the node acknowledged.
 func (d *NodeStorage) MarkRolledBack() error {
-	marked := d.own // a copy: d.own must not change while Raft runs
+	marked := d.own // work on a copy, because d.own must not change while Raft runs
 	marked.RolledBack = true
 	return d.writeIdentity(marked)
 }

@@ -16,8 +16,10 @@ import (
 // Peers is this node's connection to its peers. It sends calls, dispatches incoming calls, and resolves node names
 // to addresses. It is used both before and after Raft starts. Safe for concurrent use.
 type Peers struct {
-	Links     peerrpc.Links // nil for a node without a Network
-	ProcessID uint64        // start time of this process in ns since 1970; distinguishes two processes with the same node name
+	Links peerrpc.Links // nil for a node without a Network
+	// ProcessID is the start time of this process, in nanoseconds since 1970. It distinguishes two processes that use the same
+	// node name.
+	ProcessID uint64
 
 	cfg     Config
 	data    *NodeStorage
@@ -27,7 +29,7 @@ type Peers struct {
 	outages outages
 
 	split      splitSigns
-	leftBehind splitSigns // warnings that a recovery dropped this node
+	leftBehind splitSigns // warnings that this node was dropped during a recovery
 
 	// These fields decide which peers are trusted (see trust.go).
 	reported reportedVoters

@@ -27,7 +27,7 @@ type PollResult struct {
 	admitted  bool           // the polled node admitted the caller to its cluster
 	admission AdmitReply     // the peer's reply, if it admitted the caller
 	refused   error          // why the caller was not admitted
-	others    []peerrpc.Peer // further nodes that the reply named; they are polled too
+	others    []peerrpc.Peer // other nodes that the reply named, which must be polled too
 }
 
 // Hello sends a HelloRequest to p. clusterHasRun is true if this node is a member of a cluster that has run, and expects p to be a
@@ -82,7 +82,7 @@ func (o *Peers) PollKnown(ctx context.Context, sendHello HelloFunc) []PollResult
 
 	return o.pollNodes(ctx, peers, func(ctx context.Context, p peerrpc.Peer) PollResult {
 		answer := sendHello(ctx, p)
-		if answer.Hello.HasRun && o.isCurrent(answer.Hello.ConfigurationIndex) { // a node that is behind may name removed voters
+		if answer.Hello.HasRun && o.isCurrent(answer.Hello.ConfigurationIndex) { // a lagging node may still list voters that were removed
 			answer.others = answer.Hello.Voters
 		}
 		return answer
@@ -156,7 +156,7 @@ func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, sendHello H
 		go func() { answers <- o.fetchView(ctx, sendHello(ctx, p)) }()
 	}
 
-	for range len(asked) - 1 { // the list includes this node, which was not called
+	for range len(asked) - 1 { // subtract one for this node, which is in the list but was not called
 		all = append(all, <-answers)
 	}
 	return all

@@ -74,7 +74,7 @@ func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reade
 
 	// If the restore failed before it installed anything, the directory is still clean, so RestoreMarkerFile can be removed.
 	if installed && err != nil {
-		return h, err // RestoreMarkerFile stays, so the next restore removes the incomplete data
+		return h, err // RestoreMarkerFile is left in place, so the next restore removes the incomplete data
 	}
 
 	err = errors.Join(err, os.Remove(filepath.Join(dir, RestoreMarkerFile)))

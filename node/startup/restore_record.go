@@ -20,7 +20,7 @@ var keyRestored = []byte("dcann-restored")
 type restoreRecord struct {
 	Index     uint64 `cbor:"1,keyasint"` // last Raft index in the backup
 	Hash      string `cbor:"2,keyasint"` // hash of the state in the backup
-	RestoreID []byte `cbor:"3,keyasint"` // random, and new for each restore of each node
+	RestoreID []byte `cbor:"3,keyasint"` // a random ID, which is new for each restore of each node
 
 	// StartedWith lists the nodes that start the restored cluster together, this node included. It maps each node's name to its
 	// RestoreID. It is nil while this node still waits for the others, and is set just before Raft starts.

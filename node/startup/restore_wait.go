@@ -84,12 +84,12 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult)
 			missing.Add(name, reply.Err)
 		case !other.HasRun: // an empty node
 			missing.Add(name+" (it has no data: restore the same backup there)", nil)
-		case remote != nil && remote.StartedWith == nil && !local.sameBackup(remote): // also waiting, but restored from another backup
+		case remote != nil && remote.StartedWith == nil && !local.sameBackup(remote): // the peer is also waiting, but has another backup
 			return nil, nil, registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time after dcann cluster reset",
 				b.cfg.Name, name, local.Index, remote.Index)
-		case !local.sameBackup(remote) || remote.StartedWith != nil: // never restored, or started without this node
+		case !local.sameBackup(remote) || remote.StartedWith != nil: // the peer was never restored, or has started without this node
 			return nil, nil, errRestoredAlone(name, b.cfg.Name)
 		default:
 			with[name] = remote.RestoreID

@@ -48,7 +48,7 @@ func (o *Peers) isCurrent(index uint64) bool {
 // reportedVoters holds the voters that other nodes have named in their hello replies.
 type reportedVoters struct {
 	mu      sync.Mutex
-	indexes map[string]uint64 // node name -> index of the newest configuration in which it was reported
+	indexes map[string]uint64 // for each node name, the index of the newest reported configuration that lists the node
 }
 
 func (r *reportedVoters) add(voters []peerrpc.Peer, index uint64) {

@@ -89,7 +89,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 	}
 
 	next, err := last.Check(acc, env)
-	if err == nil && in.proposing { // only the strand's provider reaches this point, so these errors reveal no private strand
+	// Only the strand's provider gets past last.Check, so the errors below cannot reveal a private strand to anyone else.
+	if err == nil && in.proposing {
 		err = checkAcceptanceLimits(in, acc, provider, passport, strand)
 	}
 

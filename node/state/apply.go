@@ -46,7 +46,7 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 		results[i], err = a.applyEntry(e, batches[i])
 		if err != nil {
 			a.w.reset()
-			reloadErr := s.load() // discards what the failed entry changed in memory
+			reloadErr := s.load() // reloading discards the changes that the failed entry made in memory
 			return nil, errors.Join(fmt.Errorf("cannot apply entry %d: %w", e.Index, err), reloadErr)
 		}
 		a.hashes = append(a.hashes, a.w.hashed())
@@ -207,7 +207,7 @@ func noPolicy() error {
 // The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, nth is appended to
 // the hash input as one byte.
 func (a *applier) salt(nth byte) [32]byte {
-	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // has no spare capacity, so append makes a copy
+	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // seed has no spare capacity, so append makes a copy
 	b := binary.BigEndian.AppendUint64(seed, uint64(a.command))
 	if nth > 0 {
 		b = append(b, nth)
@@ -222,7 +222,7 @@ type entrySpec struct {
 	object   *objectRef          // set for an organisation or a policy
 	seq      uint64
 	message  jws.Message
-	nth      byte // index among the entries of one command, from 0
+	nth      byte // the entry's index among the entries of its command, starting at 0
 	omitSalt bool // do not store the salt
 }
 
@@ -241,7 +241,7 @@ func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis
 // appendRow appends a row to the registry's log and returns its position.
 func (a *applier) appendRow(row logEntryRow) (position uint64) {
 	position = a.counters.NextPosition
-	a.w.add(logEntryKey(position), row.encode()) // the key is new: Store.load has checked where the log ends
+	a.w.add(logEntryKey(position), row.encode()) // the key must be new, because Store.load has checked where the log ends
 
 	// Record which readers to wake at the next commit. Most readers ignore seals, the periodic entries with the Merkle map's
 	// root.
@@ -319,7 +319,8 @@ func (a *applier) commit() error {
 	}
 
 	a.w.reset()
-	a.Store.hashes.add(a.hashes...) // before the index is visible, so that StateHashAt can find it
+	// Add the hashes before the applied index becomes visible, so that StateHashAt can find the hash for that index.
+	a.Store.hashes.add(a.hashes...)
 	a.hashes = a.hashes[:0]
 
 	next := a.pending

@@ -292,7 +292,7 @@ func TestOrganisationStatusDependsOnAccreditationAndName(t *testing.T) {
 	if again := fx.mustSucceed(fx.submit(Proposal{}, &Result{Duplicate: true}, nil)); !again.Duplicate {
 		t.Error("submit dropped the Known flag of a result")
 	}
-	if accredited.Position != first+2 { // after the entries for the create operation and the "pending" status
+	if accredited.Position != first+2 { // two entries come first: the create operation and the "pending" status
 		t.Errorf("accredited at position %d, want %d", accredited.Position, first+2)
 	}
 	fx.checkIntegrity()

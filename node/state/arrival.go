@@ -40,7 +40,7 @@ type arrivalPage struct {
 	ID    registry.ID
 	Name  registry.OpID // name of the arrival statement
 	Move  int           // number of the passport's earlier moves
-	Chain merkle.Hash   // the source registry's hash chain; distinguishes two histories of one passport
+	Chain merkle.Hash   // the source registry's hash chain, which tells two histories of one passport apart
 	From  uint64        // number of items in earlier pages
 	Items []historyItem
 	Last  *lastPage
@@ -59,7 +59,7 @@ type historyItem struct {
 // lastPage holds the data that completes an arrival, in addition to the staged rows.
 type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
-	Lineage  lineageRow // summary of the history, as of the time when the source closed the passport
+	Lineage  lineageRow // a summary of the history at the time when the source registry closed the passport
 	Moves    []lineageMove
 	Transfer historyItem
 	Move     moveRow // without ArrivedSalt and Position
@@ -395,7 +395,7 @@ type parsedLastPage struct {
 	record     *registry.Record
 	arrival    *registry.Arrival
 	strands    []registry.Disclosure
-	statements []*registry.Acceptance // parallel to strands; nil for a strand without a statement
+	statements []*registry.Acceptance // the statement for each strand, in the same order (nil if a strand has none)
 }
 
 // parse parses the signed objects of the page. id is the passport.
@@ -453,7 +453,7 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 		}
 		if acc := parsed.statements[i]; acc != nil {
 			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: 1}
-			if s.Accepted != nil { // continue the numbering from before the passport left
+			if s.Accepted != nil { // continue the numbering where it stopped when the passport left
 				next.Count += s.Accepted.Count
 			}
 			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {

@@ -37,7 +37,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 
 	// Just before the move is final, the provider signs an acceptance, and then submits a withdrawal.
 	old := n.xa.signAcceptance(vault, alice.id, d.Digest, true)
-	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false)) // the argument false makes it a withdrawal
+	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, false)) // passing false makes the statement a withdrawal
 	n.advance(2 * time.Minute)
 
 	// The holder leaves the withdrawal out of the bundle for the new country.

@@ -14,7 +14,7 @@ import (
 // Limits of one Raft entry.
 const (
 	MaxCommands   = 1024
-	MaxBatchBytes = 512 << 10 // the sum of Command.Size over all commands
+	MaxBatchBytes = 512 << 10 // limits the sum of Command.Size over all commands of a batch
 	MaxPins       = 8         // per command
 	maxEncoded    = MaxBatchBytes + 64*MaxCommands
 )
@@ -38,7 +38,7 @@ type Command struct {
 	Bytes []byte
 	Pins  []HeadPrecondition
 
-	object   registry.Signed // parsed from Bytes; set only if this node has validated the command
+	object   registry.Signed // the object parsed from Bytes, or nil unless this node has validated the command
 	received *receivedObject // set by ApplyBatch for a signed object that another node has proposed
 }
 
@@ -141,9 +141,10 @@ func (e *UnknownVersionError) Error() string {
 // UnreadableCommandError reports a committed command that this release cannot parse. The node must stop, because other nodes may
 // have applied the command, and rejecting it here would fork the state.
 type UnreadableCommandError struct {
-	What   CommandType
-	Why    string // the parser's message, as text: a wrapped error would look like a rejection
-	Intact bool   // the object's signature is valid, so it was not damaged
+	What CommandType
+	// Why is the parser's error message. It is kept as text, because a wrapped error would be mistaken for a rejection.
+	Why    string
+	Intact bool // the object's signature is valid, so it was not damaged
 }
 
 func (e *UnreadableCommandError) Error() string {

@@ -30,7 +30,8 @@ type createGenerator struct {
 	rng       *rand.ChaCha8
 	providers []registry.ID
 	iat       int64
-	signed    bool // if false, signatures are random bytes, so only the proposing node can apply the operations
+	// If signed is false, the signatures are random bytes, so only the proposing node can apply the operations.
+	signed bool
 }
 
 func (g *createGenerator) bytes(n int) []byte {

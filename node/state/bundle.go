@@ -71,8 +71,9 @@ type prover struct {
 	country registry.Country
 	pub     *Publication // the checkpoint that the proofs lead to
 	bundle  *proof.Bundle
-	bytes   int          // total size of the entries in bundle
-	step    func() error // called for each entry and strand; an error aborts the proof
+	bytes   int // total size of the entries in bundle
+	// step is called for each entry and each strand. If it returns an error, the proof is aborted.
+	step func() error
 
 	// These fields are used only by Log.ForEachBundle.
 	omitPolicy bool                        // the policy is proved in a separate bundle

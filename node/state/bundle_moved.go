@@ -22,7 +22,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 
 	// Find the last step that the seal covers.
 	var last registry.Step
-	var stepsAnywhere, stepsHere uint64 // step counts, up to and including the last covered step
+	var stepsAnywhere, stepsHere uint64 // both counts go up to and include the last step that the seal covers
 	for step := range l.Steps() {
 		last = step
 		stepsAnywhere++
@@ -118,7 +118,7 @@ func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err 
 	case step.Type == registry.EntryArrived:
 		move, err = loadMove(p, rec.ref, step.Move)
 		e = proof.Entry{Time: rec.lineage.Moves[step.Move].Arrived, Salt: move.ArrivedSalt, JWS: move.Arrival}
-	case rec.isCarried(step.Seq): // accepted abroad, so its salt is not in this registry's log
+	case rec.isCarried(step.Seq): // the step was accepted abroad, so its salt is not in this registry's log
 		err = mustRead(p, rec.ref.salt(step.Seq), (*[32]byte)(&e.Salt))
 	default:
 		return p.entry(op.Position, e.JWS)

@@ -347,7 +347,7 @@ func TestLongHistoriesArePaginated(t *testing.T) {
 	for i := range proof.MaxEntries + 5 {
 		fx.now += hourMillis
 		fx.mustUpdate(alice, firstKey, alice.record())
-		if i%2 == 0 { // makes the provider pending, and then active again
+		if i%2 == 0 { // renaming makes the provider pending, and the status statement reactivates it
 			vault.name = "Vault " + strconv.Itoa(i)
 			fx.mustUpdate(&vault.person, firstKey, vault.orgRecord())
 			fx.mustSucceed(fx.submitStatus(vault.id, vault.head, registry.OrgActive, 1))
@@ -393,7 +393,7 @@ func TestOrganisationBundleCanStartAtAnyEntry(t *testing.T) {
 		fx.mustSucceed(fx.submitStatus(vault.id, vault.head, registry.OrgActive, 1))
 	}
 	fx.publish()
-	change("Not sealed") // so that the stored history is longer than the published one
+	change("Not sealed") // make the stored history longer than the published history
 
 	whole, err := fx.bundle(vault.id, proof.Query{})
 	must(t, err)

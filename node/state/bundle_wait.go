@@ -22,7 +22,7 @@ func (l Log) SizeNeededForBundle(id registry.ID, q proof.Query) (uint64, error) 
 	if err != nil || rec == nil {
 		return last + 1, err
 	}
-	last = max(last, rec.Position) // rec.Position covers the acceptances of public strands
+	last = max(last, rec.Position) // rec.Position also accounts for the acceptances of public strands
 
 	providers, err := publicProviders(r, rec, q.Version != "")
 	if err != nil {

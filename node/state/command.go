@@ -14,16 +14,18 @@ import (
 // commandSpec describes how the state machine handles one type of command. The "commands" table in version.go has one spec for
 // each type.
 type commandSpec struct {
-	command        CommandType
-	name           string // what the command carries, for error messages
-	clusterVersion uint32 // the lowest cluster version that allows the command; below it, the command stops the node
+	command CommandType
+	name    string // what the command carries, for error messages
+	// clusterVersion is the lowest cluster version that allows the command. At a lower version, the command stops the node.
+	clusterVersion uint32
 	apply          func(*applier, *Command) (Result, error)
 
 	// The remaining fields are set only for commands that carry a signed object.
 
-	typ      string // the typ header of the object's JWS
-	parse    func([]byte) (registry.Signed, error)
-	replay   func([]byte) (registry.Signed, error) // parses a committed object; if set, ApplyBatch verifies the signature
+	typ   string // the typ header of the object's JWS
+	parse func([]byte) (registry.Signed, error)
+	// replay parses a committed object. If replay is set, ApplyBatch verifies the object's signature.
+	replay   func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 
 	// space is the first byte of the database keys of statements of this type. A key is space ‖ ref ‖ … ‖ count

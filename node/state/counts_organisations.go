@@ -22,16 +22,17 @@ const organisationsPerStep = 64
 // whenever it changes. This runs outside ApplyBatch, because finding out whether an organisation awaits the operator requires
 // parsing two versions of its record.
 type organisationCounter struct {
-	published atomic.Pointer[RecordCounts] // nil until each organisation was read once
+	published atomic.Pointer[RecordCounts] // nil until every organisation has been read once
 
-	mu      sync.Mutex
-	changed map[ref]struct{} // organisations written since the queue was last filled; nil before the first update
+	mu sync.Mutex
+	// changed holds the organisations that were written since the queue was last filled. It is nil before the first update.
+	changed map[ref]struct{}
 
 	// Store.counting guards the rest.
 	queue   []ref                   // organisations that are still to be read
 	status  map[ref]string          // each organisation's key in c.totals; nil until c.list has run
 	totals  map[string]int64        // see RecordCounts.Organisations
-	waiting map[ref]registry.Millis // when each undecided application was made
+	waiting map[ref]registry.Millis // for each undecided application, the time when it was made
 }
 
 // noteWrites marks the organisations among these committed writes as changed.

@@ -21,8 +21,9 @@ const recordsPerScan = 1024
 
 // passportTally counts the passports whose keys sort before a cursor (the "next" field). The zero value has counted nothing.
 type passportTally struct {
-	counts   [5]int64 // indexed like statusCodes
-	next     ref      // the first record that is not counted yet; unused once the tally is complete
+	counts [5]int64 // indexed like statusCodes
+	// next is the first record that has not been counted yet. It is unused once the tally is complete.
+	next     ref
 	complete bool
 }
 
@@ -110,7 +111,8 @@ func (a *applier) tallyPassports() {
 			a.passportScan.missed = append(a.passportScan.missed, w)
 		}
 	}
-	a.w.add(keyPassports, tally.encode(a.w.content.bytes())) // no hash covers a local row, so its old value need not be read
+	// The state hash does not cover local rows, so there is no need to read this row's old value.
+	a.w.add(keyPassports, tally.encode(a.w.content.bytes()))
 }
 
 // beginPassportScan returns an iterator over the records that are not counted yet, for finishPassportScan.
@@ -141,7 +143,7 @@ func (s *Store) finishPassportScan(it *pebble.Iterator, limit int) error {
 	}
 
 	for _, w := range missed {
-		found.adjust(w) // ignores writes beyond the new cursor, which a later scan will see
+		found.adjust(w) // adjust ignores writes beyond the new cursor, because a later scan will see them
 	}
 	cur := *s.visible.Load()
 	for code, n := range cur.passports.counts {

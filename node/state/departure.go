@@ -40,7 +40,7 @@ type moveRow struct {
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
-	Chain  merkle.Hash // the source's hash chain of the history that is being staged
+	Chain  merkle.Hash // the source registry's hash chain for the history that is being staged
 	Staged uint64      // number of history items staged so far
 }
 

@@ -35,9 +35,9 @@ func TestCompactionErrorIsClearedWhenDiskRecovers(t *testing.T) {
 		// Flush until Pebble starts a compaction, which fails.
 		fx := fixtureOn(t, s)
 		for flushes := 0; flushes < 50 && s.DiskError() == nil; flushes++ {
-			creatable.Store(1) // enough for the flush, but not for a compaction that follows
+			creatable.Store(1) // one file is enough for the flush, but not for the compaction after it
 			fx.createPassport()
-			_ = s.Flush() // may already return the compaction's error
+			_ = s.Flush() // Flush may already return the compaction's error
 			time.Sleep(time.Second)
 		}
 

@@ -34,7 +34,7 @@ func TestForeignProviderAcceptsAndWithdrawsStrand(t *testing.T) {
 	wantWithheld(registry.NotAccepted)
 	n.wantRefused(registry.NotFound, "must attach its bundle", errorOf(n.xa.submitAcceptance(vault, alice.id, d.Digest, true)))
 	n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
-	wantWithheld(registry.ProviderForeign) // accepted, but only xb knows the endpoint
+	wantWithheld(registry.ProviderForeign) // the strand is accepted, but only xb knows the endpoint
 	if !n.xa.mustSucceed(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Duplicate {
 		t.Error("the same acceptance again: Duplicate = false, want true")
 	}

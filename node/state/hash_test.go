@@ -39,7 +39,7 @@ func TestEachAppliedEntryHasStateHash(t *testing.T) {
 	recordHash()
 
 	// A second store applies the same log in one call.
-	for _, limit := range []int{maxOverlay, 0} { // one commit for all entries, then one for each
+	for _, limit := range []int{maxOverlay, 0} { // first commit all entries together, then commit each one separately
 		fs := vfs.NewMem()
 		s := openMem(t, fs)
 		if _, ok := s.StateHashAt(0); !ok {
@@ -160,7 +160,8 @@ func TestResultIncludesRaftIndex(t *testing.T) {
 	}
 
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
-	fx.now += 1000 // so that the "late" operation differs from "update", which follows the same head
+	// Advance the time, so that the "late" operation differs from "update". Both follow the same head.
+	fx.now += 1000
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)
 
@@ -289,7 +290,7 @@ func TestVerifyContentDetectsChangedSnapshotRows(t *testing.T) {
 		must(t, db.Flush())
 		must(t, db.Close())
 
-		for range 2 { // twice, to show that the first run changes nothing
+		for range 2 { // verify twice, to show that the first run changes nothing
 			if err := verify(name); (err == nil) != (name == "nothing") {
 				t.Errorf("change %q: VerifyContent = %v, want an error exactly if a row was changed", name, err)
 			}

@@ -115,7 +115,7 @@ func (p *player) step(st historyStep) (Result, error) {
 // Each step must produce the result that the history file expects.
 func TestSampleHistoriesProduceExpectedResults(t *testing.T) {
 	t.Parallel()
-	playHistories(t, 8) // at earlier cluster versions, only every eighth history
+	playHistories(t, 8) // at earlier cluster versions, play only every eighth history
 }
 
 // playHistories plays every history at the newest cluster version, and every oneIn-th history at each earlier version.

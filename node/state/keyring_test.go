@@ -80,10 +80,10 @@ func TestAcceptanceIsVoidIfKeyIsStolenOrDropped(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour
 	cases := map[string]struct {
-		after        time.Duration // between the acceptance and the change
+		after        time.Duration // the time between the acceptance and the change
 		stolenBefore bool          // before the change, declare the key stolen as of 1 s before the acceptance
 		change       func(*fixture, *org)
-		want         bool // the acceptance is still valid
+		want         bool // whether the acceptance is still valid
 	}{
 		"retired in the same second": {after: 0, change: func(fx *fixture, o *org) { fx.retire(o, 0) }, want: true},
 		"retired and dropped": {

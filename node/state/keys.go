@@ -16,21 +16,23 @@ const (
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's acceptance or withdrawal of the strand
 	spaceStrand     = 'b' // ref ‖ strand: the acceptance state of a strand whose disclosure was dropped
 
-	spaceSalt       = 'c' // ref ‖ seq 8: salt of a change that another country accepted; seq numbers a record's changes
+	spaceSalt       = 'c' // ref ‖ seq 8: the salt of the record's change number seq, if another country accepted that change
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
 	spaceLog        = 'j' // position 8: an entry of the registry's log
-	spaceStatement  = 'k' // hash 32: the result of a stored acceptance or status statement, to detect duplicates
-	spaceLocal      = 'l' // local to this node, and left out when nodes compare their states; also used by package trees
-	spaceMeta       = 'm' // a name: counters, policies, checkpoints and other registry-wide rows
-	spaceOperation  = 'o' // ref ‖ seq 8: an operation (signed change), except the one that holds the current record
-	spaceRecord     = 'r' // ref: a record
-	spaceStatus     = 's' // ref ‖ count 8: a statement about the status of an organisation
-	spaceDue        = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this time
-	spaceVersion    = 'v' // ref ‖ hash 32: seq of the spaceOperation row whose operation has this hash
-	spaceAway       = 'w' // ref: the purge time of a passport that resides in another registry
-	spaceIndex      = 'x' // indexes of organisations: see organisation_index.go
-	spaceScrub      = 'y' // index 8 ‖ key: a key whose old values await the erasure scrub; local to this node
+	spaceStatement  = 'k' // hash 32: the result of a stored acceptance or status statement, kept to detect duplicates
+	// spaceLocal holds rows that are local to this node. They are left out when nodes compare their states. Package trees also
+	// uses this space.
+	spaceLocal     = 'l'
+	spaceMeta      = 'm' // a name: counters, policies, checkpoints and other registry-wide rows
+	spaceOperation = 'o' // ref ‖ seq 8: an operation (signed change), except the one that holds the current record
+	spaceRecord    = 'r' // ref: a record
+	spaceStatus    = 's' // ref ‖ count 8: a statement about the status of an organisation
+	spaceDue       = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this time
+	spaceVersion   = 'v' // ref ‖ hash 32: seq of the spaceOperation row whose operation has this hash
+	spaceAway      = 'w' // ref: the purge time of a passport that resides in another registry
+	spaceIndex     = 'x' // indexes of organisations: see organisation_index.go
+	spaceScrub     = 'y' // index 8 ‖ key: a key whose old values await the erasure scrub on this node
 )
 
 // replicated reports whether the rows of a space are replicated state. The other spaces are local to the
@@ -103,9 +105,9 @@ func statementKey(name registry.OpID) []byte {
 // The kinds of task in spaceDue. A task runs once the time in its key has passed. The clock is registry time, which is the
 // leader's clock as recorded in each Raft entry. All nodes therefore run the task at the same entry.
 const (
-	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
-	purgeErased    = 2 // remove the rows of an erased record; its time is 0, so it is due at once
-	refoldNames    = 3 // rewrite the index of organisation names, starting at ref; due at once (time 0)
+	dropDisclosure = 1 // drop a disclosure (the task's key ends in the strand's 32-byte digest)
+	purgeErased    = 2 // remove the rows of an erased record (the task has time 0, so it is due at once)
+	refoldNames    = 3 // rewrite the index of organisation names, starting at ref (time 0, so due at once)
 	closeMoved     = 4 // freeze a passport whose transfer to another country can no longer be undone
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )

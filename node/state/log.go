@@ -26,9 +26,9 @@ import (
 
 // These constants decide when the next seal is due.
 const (
-	sealEntries   = 1024             // immediately, once this many entries are unsealed
-	sealEvery     = time.Second      // this long after the last seal, if there are new entries
-	idleSealEvery = 60 * time.Second // this long after the last seal, if there are none
+	sealEntries   = 1024             // a seal is due at once when this many entries are unsealed
+	sealEvery     = time.Second      // the interval between seals if there are new entries
+	idleSealEvery = 60 * time.Second // the interval between seals if there are no new entries
 )
 
 // logChunk is the number of log entries per Pebble batch while the Merkle trees catch up with the log.
@@ -163,7 +163,8 @@ func (s *Store) DryRunSeal() error {
 // treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, the trees' rows no longer match cur,
 // and an error that reports damage is a false alarm.
 func (s *Store) treesChanged(cur *visibleState) bool {
-	s.applying.Lock() // wait for ApplyBatch, which may have written rows of trees that are not visible yet
+	// Wait for ApplyBatch to finish. It may have written tree rows without having made the new trees visible yet.
+	s.applying.Lock()
 	defer s.applying.Unlock()
 	return s.visible.Load().trees != cur.trees
 }

@@ -448,7 +448,8 @@ func TestMapVerificationCanBeCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 
 	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
-		cancel() // the current call still returns all leaves, so only the map check can see the cancellation
+		// This callback still returns all leaves, so only the check of the map can notice the cancellation.
+		cancel()
 		return readLeaves(fx.store.db, uint64(from), fx.store.NextLogPosition())
 	})
 

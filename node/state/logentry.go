@@ -35,15 +35,17 @@ var orgStatusEntries = map[registry.OrgStatus]registry.EntryType{
 //   - for an acceptance (a provider's statement that it stores a strand), it is the number of earlier ones;
 //   - for a change of status, it is the number of earlier such changes.
 type LogEntry struct {
-	Position   uint64 // from 0, without gaps
-	Type       registry.EntryType
-	Subject    registry.SubjectKey
-	Seq        uint64
-	Time       registry.Millis // registry time of the Raft entry; rises with each Raft entry
-	Salt       *[32]byte       // nil for an erasure, a seal or a move's entry; also nil once the subject is erased
-	Commitment [32]byte        // SHA-256(salt ‖ compact JWS)
-	ID         registry.ID     // the organisation's ID; empty for any other subject
-	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
+	Position uint64 // from 0, without gaps
+	Type     registry.EntryType
+	Subject  registry.SubjectKey
+	Seq      uint64
+	Time     registry.Millis // the registry time of the Raft entry, which is later for each new Raft entry
+	// Salt is nil for an erasure, a seal or a move's entry. It also becomes nil once the subject is erased.
+	Salt       *[32]byte
+	Commitment [32]byte    // SHA-256(salt ‖ compact JWS)
+	ID         registry.ID // the organisation's ID; empty for any other subject
+	// Object is the compact JWS without its disclosures. It is set only for organisations, policies and zones.
+	Object []byte
 
 	TimelineNumber uint64 // the current timeline number when the entry was read
 }
@@ -77,7 +79,8 @@ type objectRef struct {
 //	32     subject, or a seal's map root; only without flagOrganisation
 //	34+8   ref and seq of the signed object; only with flagOrganisation
 type logEntryRow struct {
-	entry  LogEntry   // ID and Object are empty here, and so is Subject if the "object" field is set
+	// In entry, ID and Object are always empty. Subject is empty too if the "object" field is set.
+	entry  LogEntry
 	object *objectRef // set for an organisation or a policy
 }
 

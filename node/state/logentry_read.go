@@ -28,7 +28,7 @@ import (
 // The entries and their TimelineNumber are read from the same commit. Otherwise an entry could get the number of another
 // timeline, in which that position holds a different entry.
 func (s *Store) LogEntries(firstPosition uint64, limit int) ([]LogEntry, error) {
-	cur := s.visible.Load() // loaded before the snapshot, so that the snapshot is at least as new
+	cur := s.visible.Load() // load this before taking the snapshot, so that the snapshot is at least as new
 	if firstPosition >= cur.counters.NextPosition {
 		return nil, nil
 	}

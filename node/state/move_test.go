@@ -409,7 +409,7 @@ func TestMoveOfLongHistoryIsPaginated(t *testing.T) {
 // its provider accepts or withdraws at random, and the strand is sometimes removed and disclosed again.
 func TestPassportSurvivesFourMovesBetweenCountries(t *testing.T) {
 	t.Parallel()
-	moveFourTimes(t, 5) // every fifth of the 16 routes
+	moveFourTimes(t, 5) // test every fifth of the 16 routes
 }
 
 // moveFourTimes tests one in every oneIn routes. A route is a number with one bit per move. The bit picks which of the two other

@@ -113,7 +113,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 			return 0, err
 		}
 	}
-	return len(keys) + 1, nil // one more for deleting the task
+	return len(keys) + 1, nil // deleting the task counts as one more row
 }
 
 // refoldFrom schedules refold to run immediately, beginning with organisation r.

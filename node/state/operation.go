@@ -102,7 +102,7 @@ func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) err
 		return err
 	}
 	if seq == 0 {
-		return nil // a create operation needs no index row: its name is part of the record's identifier
+		return nil // a create operation needs no index row, because its name is part of the record's identifier
 	}
 	name := registry.OpID(row.Message.message().Name())
 	return a.w.addRow(rec.ref.version(name), &seq)

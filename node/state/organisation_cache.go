@@ -27,8 +27,9 @@ func newOrganisationCache() *organisationCache { return new(organisationCache) }
 // loaded lazily under its own lock.
 type organisation struct {
 	registry.ProviderView
-	ref    ref
-	record *registry.Record   // only the fields that searches compare; nil if there is no such organisation
+	ref ref
+	// record holds only the fields that searches compare. It is nil if there is no such organisation.
+	record *registry.Record
 	loaded view.ChangeCounter // the version counter just before the record was read
 	keys   providerKeys
 }

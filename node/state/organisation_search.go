@@ -25,12 +25,13 @@ const (
 // OrganisationQuery selects organisations. An empty field does not restrict the selection.
 type OrganisationQuery struct {
 	Role        registry.Role
-	Name        string // prefix of the name; case and accents are ignored
+	Name        string // a prefix of the name, ignoring case and accents
 	Domain, LEI string // must match exactly
 	Status      registry.OrgStatus
 	ByName      bool   // sort by name even if Name is empty
 	After       string // the nextCursor that the previous call returned
-	Limit       int    // at most MaxOrganisationPageSize; 0 is DefaultOrganisationPageSize
+	// Limit is the page size, at most MaxOrganisationPageSize. 0 selects DefaultOrganisationPageSize.
+	Limit int
 
 	fold func(string) string // normalises case and accents as the index does
 }
@@ -132,7 +133,8 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 		}
 	}
 
-	stamp := s.stamp(ref) // lets the caller cache the view; must be taken before the read
+	// The stamp lets the caller cache the view. It must be taken before the record is read.
+	stamp := s.stamp(ref)
 	rec, err := loadRecord(r, ref.id())
 	if err == nil && rec == nil {
 		err = fmt.Errorf("the database is inconsistent: the log refers to the record %s, but its row is missing", ref.id())

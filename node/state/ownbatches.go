@@ -20,7 +20,7 @@ type ownBatches struct {
 // ownBatch is a batch and its encoding.
 type ownBatch struct {
 	data  []byte
-	sum   uint32 // CRC-32 of data when it was encoded
+	sum   uint32 // the CRC-32 that the "data" field had when the batch was encoded
 	batch *Batch
 }
 

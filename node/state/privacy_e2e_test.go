@@ -81,7 +81,8 @@ func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 			}
 		}
 		wantSameTiming(t, what, func() [2]func() {
-			fx.now += 3600 * 1000 // wait an hour, so that the signatures are new and the strand stays within its daily quota
+			// Wait an hour, so that the signatures are new and the strand stays within its daily quota.
+			fx.now += 3600 * 1000
 			return [2]func(){refusal(granted.Digest), refusal(decoy)}
 		})
 	}

@@ -23,13 +23,14 @@ import (
 
 // Publication is the newest signed checkpoint of one timeline. It must not be modified.
 type Publication struct {
-	proof.Checkpoint        // its Quorum field is not set
+	proof.Checkpoint        // the checkpoint's Quorum field is not set
 	Key              string // note verifier key of the log's signature
 
 	// The parts that all proof bundles for this checkpoint share.
 	seal      proof.Seal
 	sealProof string
-	subjects  *merkle.Map // the map as of the seal; nil if, at startup, more than maxRewind entries followed the seal
+	// subjects is the map as it was at the seal. It is nil if the node started with more than maxRewind entries after the seal.
+	subjects *merkle.Map
 }
 
 // maxRewind limits how many log entries a node reads at startup to roll the newest map back to the published one. The published
@@ -100,7 +101,8 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	if err := a.addSealProof(p); err != nil {
 		return Result{}, err
 	}
-	t.PublishedSize = p.Size // proofs use the map as of this log size, so later seals must preserve that map
+	// Proofs use the map as it was at this log size, so later seals must preserve that version of the map.
+	t.PublishedSize = p.Size
 	p.subjects = &t.Map
 	a.pending.trees = &t
 	a.pending.publication = p

@@ -211,7 +211,7 @@ func newOperationRow(op *registry.Operation, position uint64, t registry.Millis)
 	row := &operationRow{Message: messageParts(op.Message()), Position: position, Time: t}
 	if raw := op.RecordJSON(); len(raw) > 0 {
 		at := bytes.Index(row.Message.Payload, raw)
-		if at >= 0 { // always true: the record was decoded from this payload
+		if at >= 0 { // always true, because the record was decoded from this payload
 			row.Record = [2]uint32{uint32(at), uint32(at + len(raw))}
 		}
 	}

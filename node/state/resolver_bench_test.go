@@ -168,7 +168,7 @@ func pageViewer(b *testing.B, n *network, r *resolver.Resolver) func(registry.ID
 	var serve lastRoute
 	views := 0
 	return func(id registry.ID) {
-		if views%40 == 0 { // a new explorer resets the request budget
+		if views%40 == 0 { // use a new explorer, to reset the request budget
 			explorer.New(config).Mount(&serve)
 		}
 		views++

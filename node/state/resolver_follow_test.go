@@ -31,7 +31,7 @@ func TestLogTailingDoesNotAffectResolverResults(t *testing.T) {
 
 		h.runSteps()
 
-		const typesInUse = 17 // all leaf types but the reserved credential types
+		const typesInUse = 17 // the number of leaf types, excluding the reserved credential types
 		if types := h.leafTypes(); len(types) != typesInUse {
 			t.Errorf("the history has only these types of leaves: %v", types)
 		}
@@ -61,7 +61,7 @@ type followedHistory struct {
 	formerLogs string                 // trust file lines that precede the current logs
 	observe    func(*followedHistory) // runs after each change is published
 
-	turn                 sync.Mutex // held by the test while it changes the network
+	turn                 sync.Mutex // the test holds this lock while it changes the network
 	cache                resolver.Cache
 	following, reference *resolver.Resolver
 	lookups, extended    int

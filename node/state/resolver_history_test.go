@@ -30,7 +30,7 @@ func TestHistoryCacheDoesNotAffectResolverResults(t *testing.T) {
 	steps := slices.Repeat([]func(){h.update, h.undo, h.move, h.wait}, 3)
 	steps = append(steps, h.erase, h.restore, h.lengthenWindow, h.lengthenWindow)
 	h.random.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
-	for _, step := range append(steps, h.forkLog) { // last, because a forked log is never trusted again
+	for _, step := range append(steps, h.forkLog) { // fork the log last, because a forked log is never trusted again
 		step()
 		h.check()
 	}
@@ -165,7 +165,8 @@ func (h *rememberedHistory) move() {
 	from.mustApply(p.person, from.signTransfer(p.person, to.country))
 	h.check()
 	h.passWindow()
-	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 { // at least once, so that the resolver sees a closed record
+	// Check here at least once, so that the resolver sees a closed record.
+	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 {
 		h.check()
 	}
 	to.mustSucceed(to.submitAllPages(ArrivalCommand, from.arrivalOf(p.person, p.id)))

@@ -156,7 +156,7 @@ func TestResolverVerifiesStatusOfForeignProvider(t *testing.T) {
 	vault := n.xb.createProvider("Tresor")
 	d := n.xa.newStrand("purchases", vault.id)
 	alice := n.xa.createPassport(d)
-	warm := n.newResolver() // keeps its cache throughout the test
+	warm := n.newResolver() // this resolver keeps its cache throughout the test
 
 	// wantStrand expects the strand's endpoint, or the reason why it is withheld.
 	wantStrand := func(r *resolver.Resolver, want string, stale bool) {
@@ -204,7 +204,7 @@ func TestResolverVerifiesStatusOfForeignProvider(t *testing.T) {
 	wantStrand(warm, "provider-suspended", false)
 	n.setFailure("xb", resolver.Unreachable)
 	n.advance(proof.MaxAge)
-	n.resolve(warm, &vault.person, resolver.Unreachable) // a suspended provider is never served stale
+	n.resolve(warm, &vault.person, resolver.Unreachable) // the resolver never serves a stale result for a suspended provider
 }
 
 // After each step of four moves, both a resolver with a warm cache and a new resolver must locate the passport.

@@ -24,7 +24,7 @@ type retention struct {
 	a       *applier
 	before  *record                       // the record before the operation
 	next    []registry.EffectiveOperation // the operations that are undoable once this operation is applied
-	records map[uint64][]registry.Digest  // cache: the strand digests of each base, by seq
+	records map[uint64][]registry.Digest  // caches the strand digests of each operation's Base version, by seq
 }
 
 func (a *applier) newRetention(valid validatedOp) *retention {
@@ -37,7 +37,7 @@ func (a *applier) newRetention(valid validatedOp) *retention {
 
 // until returns the time at which disclosure d expires, or 0 if no undoable operation needs it.
 func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
-	for _, s := range slices.Backward(ret.next) { // sorted by time, so the first match expires last
+	for _, s := range slices.Backward(ret.next) { // search from the newest operation, because the newest match expires last
 		digests, err := ret.digests(s.Base)
 		if err != nil {
 			return 0, err

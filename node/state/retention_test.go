@@ -166,7 +166,7 @@ func TestRecoveryDeletesDisclosuresOfUndoneOperations(t *testing.T) {
 	}
 
 	fx.checkIntegrity()
-	fx.now += window - 1000 // the removal of strand "a" is older than a window, but the recovery is not
+	fx.now += window - 1000 // the window has passed for the removal of strand "a", but not for the recovery
 	fx.mustRecover(p, firstKey, p.head, p.record(a.Digest, b.Digest))
 	fx.wantStrands(p, a)
 	fx.checkIntegrity()

@@ -30,9 +30,9 @@ type recordRow struct {
 	Position  uint64 // log position of the record's last public change
 	Rotation  []jws.Multikey
 	Keys      []keyRow
-	Op        *operationRow // the operation that holds the current record; its seq is Lineage.RecordSeq
+	Op        *operationRow // the operation that holds the current record (number Lineage.RecordSeq)
 	Strands   []strandRow   // the strands whose disclosures are stored, in the order of their digests
-	Kept      uint64        // number of disclosures kept only for older versions, in spaceDisclosure
+	Kept      uint64        // how many disclosures are kept in spaceDisclosure only for older versions
 	OrgStatus *orgStatusRow // nil for a passport
 }
 
@@ -42,14 +42,14 @@ type lineageRow struct {
 	_         struct{} `cbor:",toarray"`
 	Kind      uint8
 	Status    uint8
-	Head      []byte // hash of the newest operation; empty while the create operation is the newest
+	Head      []byte // hash of the newest operation, or empty if that is the create operation
 	Seq       uint64
 	Created   registry.Millis
 	Updated   registry.Millis
 	RecordSeq uint64 // seq of the operation that holds the current record
 	Stack     []stackRow
 	Recent    []recentRow
-	Moves     []lineageMove `cbor:"-"` // moves between countries; stored by movedRow
+	Moves     []lineageMove `cbor:"-"` // the passport's moves between countries, which are stored in movedRow
 }
 
 // movedRow is the stored form of a recordRow whose passport has moved between countries. Its version byte is movedVersion.
@@ -77,7 +77,7 @@ type stackRow struct {
 	Seq    uint64
 	Time   registry.Millis
 	Signer jws.Multikey
-	Base   uint64 // seq of the version that undoing this operation restores
+	Base   uint64 // seq of the version that is restored if this operation is undone
 	Strong bool
 	First  jws.Multikey
 }
@@ -115,8 +115,9 @@ type operationRow struct {
 	Message  messageRow
 	Position uint64
 	Time     registry.Millis
-	Record   [2]uint32 // start and end of the record in the payload; 0, 0 if there is none
-	Undone   bool
+	// Record holds the start and end offsets of the record in the payload. Both are 0 if the payload has no record.
+	Record [2]uint32
+	Undone bool
 }
 
 // strandRow is a strand, one part of a passport's data. Plain is its disclosure, the JSON text that describes it. Strand is the
@@ -159,7 +160,7 @@ type keptRow struct {
 // orgStatusRow holds an organisation's accreditation and the resulting effective status.
 type orgStatusRow struct {
 	_         struct{}           `cbor:",toarray"`
-	Status    registry.OrgStatus // from the latest status statement; empty if there is none
+	Status    registry.OrgStatus // the status in the latest status statement, or empty if there is none
 	Epoch     uint64
 	Iat       int64
 	Reason    string
@@ -215,7 +216,7 @@ type appliedRow struct {
 	_       struct{} `cbor:",toarray"`
 	Index   uint64
 	Term    uint64
-	Chain   [32]byte // the two parts of the state hash; see hash.go
+	Chain   [32]byte // Chain and Content are the two parts of the state hash (see hash.go)
 	Content [32]byte
 	Erasure uint64 // index of the last entry that erased data permanently
 }

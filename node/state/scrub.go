@@ -28,7 +28,8 @@ type scrubRow struct {
 	Through   uint64          // the value that Clean will have once the pass completes
 	Began     registry.Millis // start time of the pass, by the caller's clock
 	Rewritten uint64          // the keys queued up to this Raft index have been rewritten
-	Fence     uint64          // Pebble's sequence number after the last rewrite; 0 during the first phase
+	// Fence is Pebble's sequence number after the last rewrite. It is 0 during the first phase.
+	Fence uint64
 }
 
 // scrubPass is a scrubRow plus the progress that is held only in memory.
@@ -42,7 +43,7 @@ type scrubPass struct {
 
 // tableScrub holds a Store's state for the erasure scrub.
 type tableScrub struct {
-	stepping *semaphore.Weighted // held during each step; guards writes to the scrubPass
+	stepping *semaphore.Weighted // a lock that is held during each step, and guards writes to the scrubPass
 	pass     atomic.Pointer[scrubPass]
 	events   tableEvents
 }
@@ -52,7 +53,8 @@ type ScrubStatus struct {
 	ScrubbedIndex uint64          // data erased up to this Raft index is gone from all tables
 	Running       bool            // a pass has begun, and needs more calls of ScrubStep
 	Began         registry.Millis // when the latest pass began; 0 if there was none
-	Progress      float64         // approximate completed fraction of the running pass; 1 if none is running
+	// Progress is roughly the fraction of the running pass that is complete. It is 1 if no pass is running.
+	Progress float64
 
 	// These fields cover the period since the store was opened, and count only compactions that ended during a scrub step.
 	CompactedBytes    uint64 // total bytes written

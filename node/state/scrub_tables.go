@@ -175,7 +175,7 @@ func (s *Store) retryDeletions() error {
 
 // tableEvents collects Pebble's table deletion and compaction events. It is safe for concurrent use.
 type tableEvents struct {
-	undeleted sync.Map    // set of the paths of obsolete tables that could not be deleted
+	undeleted sync.Map    // the paths of the obsolete tables that could not be deleted
 	counting  atomic.Bool // a scrub is compacting
 
 	mu               sync.Mutex

@@ -155,7 +155,7 @@ func TestScrubRemovesErasedValuesInSmallSteps(t *testing.T) {
 
 			must(t, s.BeginScrub(t.Context(), 1))
 			for step := 1; s.ScrubStatus().Running; step++ {
-				synctest.Wait() // keeps Pebble's own compactions out of the scrub's byte counts
+				synctest.Wait() // wait, so that the scrub's byte counts exclude Pebble's own compactions
 				must(t, s.ScrubStep(t.Context()))
 				s.write(5, "stays")
 				if step%10 == 0 {

@@ -180,7 +180,7 @@ func (o *receivedObject) verify(key jws.Multikey) {
 // checkSignature reports whether the current command has a bad signature. The caller has checked the command's pins.
 func (a *applier) checkSignature(c *Command) (bad bool, err error) {
 	o := c.received
-	if o == nil { // this node has proposed the command, or it carries no signed object
+	if o == nil { // either this node proposed the command, or the command carries no signed object
 		return false, nil
 	}
 
@@ -207,7 +207,7 @@ type BadSignature struct {
 	Index    uint64 // index of the Raft entry
 	What     CommandType
 	Why      error
-	Rejected bool // false below cluster version 8, which applies the command regardless
+	Rejected bool // false below cluster version 8, where the command is applied despite its bad signature
 }
 
 // errDamaged is the result of a command with a bad signature. The leader verified the client's signature before it proposed the

@@ -72,7 +72,7 @@ func asSigned[T registry.Signed](parse func([]byte) (T, error)) func([]byte) (re
 type inputs struct {
 	reader
 	checkTimes
-	policy   *registry.Policy // in force; nil before the first one
+	policy   *registry.Policy // the policy in force, or nil if there is none yet
 	counters countersRow
 
 	// issuer is the record that contains the object's signing key. It is nil if the header contains the key itself,

@@ -11,9 +11,10 @@ import (
 // Snapshots are counted in generations, and each call of awaitOpen starts a new generation.
 type snapshots struct {
 	mu  sync.Mutex
-	gen *sync.WaitGroup // counts the open snapshots of the current generation; nil before the first
+	gen *sync.WaitGroup // counts the open snapshots of the current generation (nil until the generation has one)
 
-	ended chan struct{} // closed once all earlier generations' snapshots are closed; initially nil
+	// ended is closed once all snapshots of the earlier generations have been closed. It is nil at first.
+	ended chan struct{}
 }
 
 // snapshot is a Pebble snapshot that is counted in the generation gen.

@@ -22,7 +22,7 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	}
 
 	rec, err := loadRecord(r, row.ID.id())
-	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // erased, but this row is not purged yet
+	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // the record may be erased while this row still awaits its purge
 		return nil, err
 	}
 	return &Result{Duplicate: true, ID: row.ID.id(), Op: name, Seq: row.Seq, Position: row.Position}, nil

@@ -26,7 +26,8 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	}
 	env := registry.StatusEnv{Now: in.now, Clock: in.clock, Policy: in.policy}
 	var acc registry.Accreditation
-	var storeErr error // set by the env.Named callback, so that a store failure is not reported as a rejection
+	// The env.Named callback sets storeErr, so that a failure of the store is not reported as a rejection.
+	var storeErr error
 	if org != nil && org.lineage.Kind == registry.Organisation {
 		acc = org.OrgStatus.accreditation()
 		env.Lineage = org.lineage

@@ -18,8 +18,9 @@ type validatedOp struct {
 
 // checkTimes are the two times that validation uses.
 type checkTimes struct {
-	now   registry.Millis // the time of the Raft entry: the leader's clock, adjusted so that it never goes backwards
-	clock registry.Millis // the leader's unadjusted clock; signing times (iat) are compared with it
+	// now is the time of the Raft entry. It is the leader's clock, adjusted so that it never goes backwards.
+	now   registry.Millis
+	clock registry.Millis // the leader's unadjusted clock, with which signing times (iat) are compared
 }
 
 // validateOperation runs the checks of registry/DESIGN.md in order, beginning with the check that the record resides here.
@@ -124,7 +125,9 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 		return nil, err
 	}
 	if op.Act != registry.Create && registry.OpID(row.Message.message().Name()) != op.Name {
-		return nil, nil // another operation has this seq; a create operation always matches, as its name is in the ID
+		// A different operation has this seq. A create operation never gets here, because its name is part of the ID and always
+		// matches.
+		return nil, nil
 	}
 	known.Position = row.Position
 	return known, nil

@@ -158,7 +158,7 @@ func (c *historyChecker) policyKey() merkle.Key {
 // no check, because a badly signed one harms no existing record.
 func (rec *record) hasSignedChanges() bool {
 	switch {
-	case rec.Op == nil: // erased, or purged after a move
+	case rec.Op == nil: // the record was erased, or was purged after a move
 		return false
 	case rec.lineage.Seq > 0:
 		return true
@@ -234,7 +234,7 @@ func (c *historyChecker) loadProvider(ctx context.Context, id registry.ID) {
 func (c *historyChecker) verify(ctx context.Context, id registry.ID, strands []registry.Disclosure) (*proof.Answer, error) {
 	b, err := c.wholeBundle(ctx, id, proof.Query{PolicyFrom: c.known[c.policyKey()].From(), Disclosures: strands})
 	switch {
-	case err != nil && registry.KindOf(err) != registry.Internal: // for example, for a passport that has only just arrived
+	case err != nil && registry.KindOf(err) != registry.Internal: // this happens, for example, if a passport has only just arrived
 		return nil, errUnchecked
 	case err != nil:
 		return nil, err

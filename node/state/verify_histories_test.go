@@ -74,7 +74,7 @@ func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 	fx.logBadSignature(fx.signAcceptance(vault, customer.id, strand.Digest, true))
 	fx.publish()
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 1, Unverifiable: 3, FirstBadEntry: first})
-	fx.checkIntegrity() // must still pass, or backups would stop
+	fx.checkIntegrity() // this check must still pass, or backups would stop
 
 	fx.mustAccept(vault, customer.id, strand.Digest)
 	fx.publish()

@@ -45,10 +45,11 @@ const (
 	AcceptanceCommand     CommandType = 3 // Bytes: the compact JWS
 	PolicyCommand         CommandType = 4 // Bytes: the compact JWS
 	ClusterVersionCommand CommandType = 5 // Bytes: the cluster version, 4 bytes big-endian
-	TickCommand           CommandType = 6 // Bytes: none; triggers the scheduled work that is due
+	TickCommand           CommandType = 6 // triggers the scheduled work that is due (Bytes is empty)
 
-	TimelineCommand   CommandType = 7  // begins a timeline; Bytes: log position and Raft index of the fork, 8 bytes each
-	SealCommand       CommandType = 8  // Bytes: none; adds all earlier log entries to the Merkle trees
+	// TimelineCommand begins a timeline. Its Bytes are the fork's log position and Raft index, 8 bytes each.
+	TimelineCommand   CommandType = 7
+	SealCommand       CommandType = 8  // adds all earlier log entries to the Merkle trees (Bytes is empty)
 	CheckpointCommand CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
 	ZoneCommand       CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 

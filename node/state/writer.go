@@ -22,18 +22,20 @@ const maxOverlay = 8 << 20
 // Each write also updates the state hash, which nodes compare to detect divergence. The state hash has two parts. The chain is a
 // running hash over all writes, and the content hash is the sum of the hashes of all current rows.
 type writer struct {
-	db     *bloomReader                    // for point reads
-	scan   pebble.Reader                   // for range scans
-	rows   map[byte]map[string]*overlayRow // the overlay, grouped by a key's first byte (its space) so that scans are short
-	size   int                             // approximate size of the overlay in bytes
-	limit  int                             // size that triggers a commit; maxOverlay except in tests
-	sweeps int                             // rows of scheduled work per Raft entry; maxSweep except in tests
+	db   *bloomReader  // for point reads
+	scan pebble.Reader // for range scans
+	// rows is the overlay. It is grouped by key space (a key's first byte), so that scans are short.
+	rows   map[byte]map[string]*overlayRow
+	size   int // approximate size of the overlay in bytes
+	limit  int // the size that triggers a commit (maxOverlay, except in tests)
+	sweeps int // how many rows of scheduled work a Raft entry may process (maxSweep, except in tests)
 
-	applied  appliedRow
-	chain    [32]byte
-	content  contentHash
-	scratch  []byte          // buffer for rowHash
-	firstDue registry.Millis // no scheduled task has an earlier time; noneDue if there is no task
+	applied appliedRow
+	chain   [32]byte
+	content contentHash
+	scratch []byte // buffer for rowHash
+	// firstDue is a lower bound for the times of all scheduled tasks. It is noneDue if there is no task.
+	firstDue registry.Millis
 
 	// These fields record the changes since the last commit. A seal is a periodic log entry that updates the two Merkle trees. A
 	// checkpoint is the log's signed root.

@@ -17,7 +17,7 @@ import (
 type zoneRow struct {
 	_        struct{} `cbor:",toarray"`
 	Text     string   // the text of a registry.ZoneVersion
-	Position uint64   // position of its log entry
+	Position uint64   // the position of the zone's log entry
 	Before   [32]byte // hash chain of the zone's entries before this one
 	After    [32]byte // hash chain including this entry
 }

@@ -194,7 +194,8 @@ func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
 	}
 
-	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) { // each fuzz process has its own keys
+	// Fuzz an edit rather than a whole file, because each fuzz process has its own keys.
+	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) {
 		file := files[int(which)%len(files)]
 		i := int(at) % len(file)
 		wantViolation(t, r, slices.Concat(file[:i], fragment, file[min(i+int(cut), len(file)):]), "")
@@ -233,7 +234,7 @@ func TestForkIsDetectedAtEveryLogSize(t *testing.T) {
 				t.Fatalf("honest log at sizes %d and %d: got %v, want no error", m, n, err)
 			}
 
-			powerOfTwo := m&(m-1) == 0 // then the consistency proof omits the old root
+			powerOfTwo := m&(m-1) == 0 // for such a size, the consistency proof omits the old root
 			if m < n && !powerOfTwo && merkle.ClaimedOldRoot(large.WitnessRequest(m).ConsistencyProof, n, m) != honest.Root {
 				t.Errorf("the proof from size %d to %d claims another root", m, n)
 			}

@@ -35,13 +35,13 @@ type Position struct {
 type Checker struct {
 	origin         string
 	country        registry.Country
-	timelineNumber uint64 // timeline number in origin; 0 if origin has none
+	timelineNumber uint64 // the timeline number in c.origin, or 0 if it has none
 	at             Position
 
 	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
 	policy  []proof.Entry            // the policy that set c.window, if any
 	learned int                      // number of policy leaves up to and including the newest one whose contents are known
-	window  time.Duration            // recovery window; no policy may shorten it
+	window  time.Duration            // the recovery window, which no later policy may shorten
 }
 
 // ErrUnknownType means that a leaf cannot be checked because its type is unknown. This is not misbehaviour: the registry may run

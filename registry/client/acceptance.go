@@ -27,7 +27,7 @@ type FetchProviderBundle func(context.Context) (pages []byte, err error)
 // AcceptanceSender sends a provider's acceptances and withdrawals, and attaches the provider's bundle when a registry needs it.
 // The zero value is ready to use, and safe for concurrent use.
 type AcceptanceSender struct {
-	routes sync.Map // *acceptanceRoute, keyed by provider and registry
+	routes sync.Map // maps each pair of provider and registry to its *acceptanceRoute
 }
 
 // acceptanceRoute caches one provider's bundle, and allows only one upload of it at a time to one registry.

@@ -57,7 +57,7 @@ const DefaultTimeout = 30 * time.Second
 // instead.
 const (
 	maxAnswer  = 1 << 20  // one record, one result
-	maxPage    = 40 << 20 // a page of history or organisations, wire.MaxPage operations at most
+	maxPage    = 40 << 20 // a page of history or of organisations, with at most wire.MaxPage operations
 	maxLine    = 1 << 20  // one line of a stream
 	maxProblem = 64 << 10
 )
@@ -71,7 +71,8 @@ type Client struct {
 	hops     int // number of referrals that were followed to reach this registry
 
 	description description
-	outages     *listretry.OutageTracker // retry windows for the countries that a resolver cannot reach: see Resolve
+	// outages tracks the retry windows of the countries that a resolver cannot reach (see Resolve).
+	outages *listretry.OutageTracker
 
 	// index is the highest Dcann-Index of this client's own writes, or nil if there are none. Reads send it as min_index.
 	index atomic.Pointer[wire.Cursor]

@@ -181,7 +181,7 @@ func TestOnlyTemporaryErrorsAreRetried(t *testing.T) {
 
 func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	t.Parallel()
-	base := "http://" + testkit.FreeAddress(t) // reserved, so that no other server listens there
+	base := "http://" + testkit.FreeAddress(t) // the address is reserved, so no other server listens there
 	c, err := New(base, Options{})
 	if err != nil {
 		t.Fatal(err)

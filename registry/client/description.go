@@ -11,7 +11,8 @@ import (
 
 // description caches the registry's description: see Options.DescriptionAge.
 type description struct {
-	lock    chan struct{} // held during a fetch, so that concurrent calls share it; guards the other fields
+	// lock guards the other fields. It is held during a fetch, so that concurrent calls share that fetch.
+	lock    chan struct{}
 	about   wire.Registry
 	expires time.Time
 

@@ -126,7 +126,8 @@ func (r *reader) event(line []byte) error {
 			e.Position, r.After.Number())
 	}
 
-	if r.Before > 0 && e.Position >= r.Before { // skipped seals do not count towards the limit, so the stream can pass r.Before
+	// The stream can run past r.Before, because skipped seals do not count towards its limit.
+	if r.Before > 0 && e.Position >= r.Before {
 		return nil
 	}
 

@@ -53,7 +53,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	switch {
 	case r.limit == 0: // a stream can be empty, so the right headers are enough
 		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // any binary data counts as the registry's, even with a wrong length, but text does not
+	case r.accept == wire.TypeTile: // a body of the wrong length counts as the registry's only if it is binary, not text
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)

@@ -15,20 +15,22 @@ import (
 
 // call describes one request, which may be made several times.
 type call struct {
-	base         string // the node's base URL, set for each attempt
-	alive        func() // reports progress, set for each attempt: see stall.NodeRequestFunc
-	method       string
-	path         string // with query
-	body         []byte
-	typ          string // media type of body
-	accept       string
-	form         form
-	limit        int64        // maximum response size, in bytes; 0 for a stream
-	writes       *writeTries  // set if the request changes the registry
-	minIndex     *wire.Cursor // the min_index in path, or nil
-	uncompressed bool         // for responses that are mostly hashes and signatures: on a fast link, compression costs more time than it saves
-	live         bool         // the stream has heartbeats
-	opened       func()       // called when a stream begins, before its first line; may be nil
+	base     string // the node's base URL, set for each attempt
+	alive    func() // reports progress, and is set for each attempt (see stall.NodeRequestFunc)
+	method   string
+	path     string // with query
+	body     []byte
+	typ      string // media type of body
+	accept   string
+	form     form
+	limit    int64        // maximum response size, in bytes; 0 for a stream
+	writes   *writeTries  // set if the request changes the registry
+	minIndex *wire.Cursor // the min_index parameter in the request's path, or nil
+	// uncompressed is set for responses that are mostly hashes and signatures. On a fast link, compressing them costs more time
+	// than it saves.
+	uncompressed bool
+	live         bool   // the stream has heartbeats
+	opened       func() // called when a stream begins, before its first line; may be nil
 }
 
 func get(path string) call { return call{method: http.MethodGet, path: path, accept: wire.TypeJSON} }

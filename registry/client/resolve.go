@@ -63,7 +63,7 @@ type resolveBatch struct {
 	began     time.Time
 
 	unreachable map[registry.ID]bool // providers whose outage is being retried
-	down        outageDeadlines      // shared by all requests of the call
+	down        outageDeadlines      // the deadlines that all requests of this call share
 }
 
 // heldLine is a result that is buffered until all earlier results are delivered.
@@ -71,10 +71,11 @@ type heldLine struct {
 	wire.ResolveLine
 	size int
 
-	retried    bool             // the identifier will be requested again
-	outage     registry.Country // the country whose outage affected this or an earlier result for the identifier
-	retryUntil time.Time        // when the retries of that outage end; zero without an outage, or if the caller has no deadline
-	awaits     registry.ID      // the unreachable provider for which the record is being retried
+	retried bool             // the identifier will be requested again
+	outage  registry.Country // the country whose outage affected this or an earlier result for the identifier
+	// retryUntil is when the retries for that outage end. It is zero if there is no outage, or if the caller has no deadline.
+	retryUntil time.Time
+	awaits     registry.ID // the unreachable provider for which the record is being retried
 
 	// These fields describe the latest response. If that response was an error, ResolveLine may still hold the record from an
 	// earlier response.
@@ -91,7 +92,8 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	if _, isStopped := err.(stopped); isStopped {
 		return err
 	}
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) { // if a response stalled, results may still be buffered behind an outage's line
+	// If a response has stalled, finished results may still be buffered behind a result that is waiting for an outage to end.
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return cmp.Or(b.deliver(ctx, false), err)
 	}
 	if !isRetryable(err) || ctx.Err() != nil {
@@ -347,7 +349,7 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 // comes from those lines. An unreachable country has a long backoff, and waiting that long would leave no time to retry the
 // rate-limited lines.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
-	waits := map[int]time.Duration{} // the longest Retry-After, by status
+	waits := map[int]time.Duration{} // the longest Retry-After for each HTTP status
 	for _, line := range b.held {
 		if line.retried {
 			waits[line.lastStatus] = max(waits[line.lastStatus], line.retryAfter)

@@ -361,7 +361,7 @@ func TestLookupIsRetriedIfOutageBeginsMidBatch(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		country string        // country of the identifier "early"
-		outage  time.Duration // how long that country is down, from the start
+		outage  time.Duration // how long that country is down, measured from the start of the test
 		failed  []string
 	}{
 		{"first outage", "xa", 0, nil},

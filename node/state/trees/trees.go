@@ -29,10 +29,10 @@ const local = 'l'
 
 // The second byte of a key identifies the kind of row.
 const (
-	spaceHead   = 'H' // the size and the roots
+	spaceHead   = 'H' // the log's size and the trees' roots
 	spaceTile   = 'L' // blocks of the log's hashes
 	spaceRow    = 'M' // the openings of each subject
-	spaceBucket = 'B' // the hashes of the map's small subtrees, from which its top is rebuilt
+	spaceBucket = 'B' // the hashes of the map's small subtrees, from which the top of the map is rebuilt
 	spaceLink   = 'C' // intermediate values of hash chains, for proofs
 )
 
