@@ -101,7 +101,7 @@ func TestInvalidProofPageIsRejected(t *testing.T) {
 	}{
 		{proof.Bundle{}, "something else"},                                                     // no record
 		{proof.Bundle{Record: &proof.History{ID: other}}, "something else"},                    // another record
-		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"}, // the bundle is for a version that was not requested
+		{proof.Bundle{Record: &proof.History{ID: id}, Version: id.Create()}, "something else"}, // nobody requested this version
 		// This page claims that more pages follow, but the server sends the same page again.
 		{proof.Bundle{Record: &proof.History{ID: id, Entries: make([]proof.Entry, 1), More: true}}, "repeats"},
 		{proof.Bundle{Log: strings.Repeat("x", proof.MaxBundle)}, "longer than"},
