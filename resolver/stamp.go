@@ -32,8 +32,8 @@ type slotVersion struct{ slot, version uint32 }
 type countryDependency struct {
 	country   registry.Country
 	signers   *proof.Trust
-	zoneStale bool   // the root zone, the signed list of countries, had expired
-	good      period // when the answer may be used
+	zoneStale bool   // the root zone had expired
+	good      period // the period in which the answer may be used
 }
 
 // period is the half-open interval [from, until).
@@ -50,7 +50,8 @@ func (s *Stamp) invalidate() {
 
 // addDependency records that the result uses a country's cached answer. s may be nil.
 func (s *Stamp) addDependency(good period, country registry.Country, reg Registry) {
-	if s != nil { // clone the country: it may be a substring of a large request, which must not stay in memory
+	// Clone the country. It may be a substring of a large request, and would then keep that request in memory.
+	if s != nil {
 		country = registry.Country(strings.Clone(string(country)))
 		s.countries = append(s.countries, countryDependency{country, reg.Signers, reg.zoneStale(), good})
 	}

@@ -30,9 +30,9 @@ type Registry struct {
 	Signers *proof.Trust // the keys of the log and of its witnesses, and the quorum
 
 	Zone      *Zone             // nil without a root zone
-	Transport http.RoundTripper // for its nodes and witnesses; nil: Options.Transport
+	Transport http.RoundTripper // used for the nodes and witnesses; the default is Options.Transport
 
-	overridesZone bool   // Signers come from a trust file that overrides the root zone: see Demanding
+	overridesZone bool   // Signers is from a trust file that overrides the root zone; see Demanding
 	startAt       string // the node that this fetch queries first; if empty, the preferred node
 
 	oneConnection bool // this fetch and its shared steps must not open extra connections

@@ -20,8 +20,9 @@ import (
 // Zone describes the root zone that a Registry came from.
 type Zone struct {
 	Version registry.ZoneVersion
-	Stale   bool   // its timestamp has expired
-	Behind  func() // called when the registry may follow a newer zone, to trigger a refresh; must not block
+	Stale   bool // its timestamp has expired
+	// Behind is called to trigger a refresh when the registry may be following a newer zone. It must not block.
+	Behind func()
 
 	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. The
 	// parameter "key" identifies the unknown key or the newer zone, and "have" is this zone's version. IsNewest may refresh the

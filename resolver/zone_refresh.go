@@ -94,7 +94,7 @@ func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 		// The registry may prove that it follows a newer zone. If the node does not respond, report an outage.
 		a, err := l.proveZone(ctx)
 		err = l.flushCounts(err) // store the entry counts that were proved
-		zoneProved := a != nil   // if it is true, err usually says how the two zones differ
+		zoneProved := a != nil   // if the zone was proved, err usually says how the two zones differ
 		if err != nil && (zoneProved || classify(err).Kind.outage()) {
 			return err
 		}

@@ -24,7 +24,8 @@ type Access struct {
 	company  *Company
 	renewing chan struct{} // lock, held while a caller renews the token
 	state    atomic.Pointer[state]
-	links    *[]*grant.Attestation // verified statements about the holder's identity; a pointer keeps Access comparable
+	// links holds verified statements about the holder's identity. It is a pointer so that Access stays comparable.
+	links *[]*grant.Attestation
 
 	signed atomic.Pointer[grant.Grant] // the grant that was in use when BindToSigner was called, or nil
 	signIn *grant.SignIn               // the sign-in that returned this Access, if any
@@ -33,9 +34,10 @@ type Access struct {
 // state is a snapshot of an Access: its current connection, and the mapping of strand URLs to paths.
 type state struct {
 	*connection
-	paths map[string]string // current or former strand URL -> path in the current grant
+	paths map[string]string // maps a current or former strand URL to its path in the current grant
 
-	suspect atomic.Bool // true if the gate's URL must be rechecked before the next request; the only mutable field
+	// suspect is true if the gate's URL must be rechecked before the next request. It is the only mutable field.
+	suspect atomic.Bool
 }
 
 func newAccess(c *Company, conn *connection) *Access {
@@ -116,7 +118,7 @@ func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool
 	if holder.Unproved != nil {
 		return holder.Unproved
 	}
-	if holder.Record == nil { // the passport is closed or moving; the gate reports which
+	if holder.Record == nil { // the passport is closed or moving; leave it to the gate to report that
 		return nil
 	}
 

@@ -49,7 +49,7 @@ type Company struct {
 	options   Options
 	local     http.RoundTripper // like options.Transport, but also allows localhost
 	gates     sync.Map          // provider ID -> discovered
-	rechecked sync.Map          // provider ID -> time.Time of the last recheck; see takeRecheck
+	rechecked sync.Map          // maps a provider ID to the time.Time of its last recheck; see takeRecheck
 }
 
 // New returns a Company that signs with the given signer. The company's record must list that signer's key with the use "sign".
@@ -84,8 +84,9 @@ const discoveryTTL = 10 * time.Minute
 
 // discovered is the cached result of a gate's discovery.
 type discovered struct {
-	gate           *vault.Gate
-	companySession *vault.Session // company-wide session, not tied to one grant; shared, so that its token is reused
+	gate *vault.Gate
+	// companySession is the company's own session, which is not tied to a grant. Callers share it, so that its token is reused.
+	companySession *vault.Session
 	at             time.Time
 }
 

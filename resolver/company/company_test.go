@@ -150,7 +150,7 @@ func TestTokenIsNotRequestedFromUnverifiedProvider(t *testing.T) {
 	})
 
 	// Another provider has registered this gate's URL.
-	s.AdvanceClock(time.Second) // otherwise the two identical records would get the same identifier
+	s.AdvanceClock(time.Second) // two identical records from the same second would get the same identifier
 	g.Aud = s.Provider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
 

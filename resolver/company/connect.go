@@ -37,7 +37,7 @@ type connection struct {
 	grant   *grant.Grant
 	session *vault.Session
 	token   *oauth2.Token
-	renew   time.Time // when to renew the token; earlier than the session's own renewal
+	renew   time.Time // when to renew the token, before the session would renew it itself
 	usable  []string  // the grant's paths that the gate allows now
 
 	classes map[string][]string // path -> classes of data, if the gate reports them
@@ -83,7 +83,8 @@ func (c *Company) connectAt(ctx context.Context, gate *vault.Gate, provider regi
 	}
 
 	life := time.Duration(min(t.ExpiresIn, maxTokenSeconds)) * time.Second
-	expiry := requestedAt.Add(life).Round(0) // Round(0) drops the monotonic reading, which stalls while the machine is suspended
+	// Round(0) drops the monotonic clock reading, because that clock stops while the machine is suspended.
+	expiry := requestedAt.Add(life).Round(0)
 	conn := &connection{grant: g, session: session, renew: requestedAt.Add(life * 3 / 4), classes: map[string][]string{},
 		token: &oauth2.Token{AccessToken: t.AccessToken, TokenType: "Bearer", Expiry: expiry}}
 
@@ -282,7 +283,8 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}
 	before := old.Permission
-	before.Since = conn.grant.Since // the Since fields may differ: Succeeds has checked that the new one is not earlier
+	// Ignore Since in this comparison. Succeeds has already checked that the new grant's Since is not earlier.
+	before.Since = conn.grant.Since
 	if !conn.grant.Permission.Equal(before) {
 		return nil, grant.Errorf(FalseSuccessor, "the grant that replaces %s has different actions, classes, purpose or terms",
 			old.Name)

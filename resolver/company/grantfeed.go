@@ -16,7 +16,7 @@ import (
 
 // News is one page of a provider's grant feed, which reports the events of the company's grants.
 type News struct {
-	Receipts []Receipt    // oldest first, verified as by Company.Receipts
+	Receipts []Receipt    // oldest first, and verified in the same way as in Company.Receipts
 	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
 
 	// Origins links revoked grants that the company has never seen to the grants that it has stored. Suppose a holder moves to
@@ -25,8 +25,9 @@ type News struct {
 	// Trust it only if you also have the revocation's receipt, and the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
-	Next string // cursor for the next page; store it atomically with the results of processing this page
-	More bool   // another page is available now
+	// Next is the cursor for the next page. Store it in the same transaction as the results of processing this page.
+	Next string
+	More bool // another page is available now
 
 	// Reset reports that the gate has lost feed entries that the caller has already read, for example in a restore. The feed then
 	// restarts at the first entry that may be affected. Earlier entries are not sent again, so keep the receipts that you have.

@@ -40,7 +40,8 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, afterCurso
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	var late error // an error after the first receipt; given this error, atGate would retry and yield duplicates
+	// late holds an error that occurs after the first receipt. It is hidden from atGate, which would retry and yield duplicates.
+	var late error
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
 		err := c.receiptsAt(ctx, d, provider, after, func(r Receipt) bool {
@@ -82,10 +83,11 @@ type receiptList struct {
 	provider registry.ID
 	resumed  bool // the list begins after a cursor
 
-	keys      registry.Keyring
-	refetched map[string]bool // key IDs for which a refetch of the keyring did not help; each gets only one refetch
-	chains    grant.Chains    // the last valid receipt of each grant
-	void      grant.Chains    // the last void receipt of each grant
+	keys registry.Keyring
+	// refetched holds the key IDs for which fetching the keyring again did not help. Each key ID causes at most one such fetch.
+	refetched map[string]bool
+	chains    grant.Chains // the last valid receipt of each grant
+	void      grant.Chains // the last void receipt of each grant
 }
 
 func (c *Company) newReceiptList(provider registry.ID, resumed bool) *receiptList {

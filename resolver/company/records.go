@@ -62,12 +62,12 @@ func (m Months) prefix() string {
 type RecordFile struct {
 	Name   string // relative to the strand
 	Month  string // empty for a shape without dates
-	Source string // taken from the file name and not verified; the holder chooses that name
+	Source string // comes from the file name, which the holder chooses; not verified
 
 	// Records are JSON objects that match the shape. They may have extra fields, but no duplicate fields.
 	Records  [][]byte
 	Bad      int // lines skipped because they do not match the shape or the file's month
-	Repeated int // lines skipped as duplicates of a line that Signer has already signed
+	Repeated int // lines skipped because they repeat an earlier line signed by Signer
 
 	// Signer is the company whose signature on the file is currently valid. If Signer is empty and Fault is nil, the
 	// file is unsigned.

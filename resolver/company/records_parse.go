@@ -25,7 +25,7 @@ type recordReader struct {
 	// The fields month and signed are used to detect duplicate records. Duplicates arise when a company retries an append after a
 	// timeout, or when the holder copies a signed file.
 	month  string
-	signed map[signedLine]bool // the signed lines seen in that month
+	signed map[signedLine]bool // the signed lines seen so far in the month being read
 }
 
 type signedLine struct {
@@ -58,7 +58,8 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 
 	for line := range r.shape.Lines(bytes.NewReader(lines), f.Month) {
 		switch {
-		case line.Bad != nil, !jsontext.Value(line.Record).IsValid(): // rejects duplicate JSON fields, which parsers handle differently
+		// IsValid rejects duplicate JSON fields, because parsers disagree about them.
+		case line.Bad != nil, !jsontext.Value(line.Record).IsValid():
 			f.Bad++
 		case f.Signer != "" && r.repeats(f.Signer, line.Record):
 			f.Repeated++

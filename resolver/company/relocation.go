@@ -16,7 +16,9 @@ import (
 // minutes, so the company queries the registry again when a request to the gate fails.
 
 const (
-	recheckEvery   = 5 * time.Second // minimum interval per provider, so that a vault outage does not overload the registry
+	// recheckEvery is the minimum time between two rechecks of one provider. It keeps a vault outage from overloading the
+	// registry.
+	recheckEvery   = 5 * time.Second
 	recheckTimeout = 5 * time.Second
 )
 

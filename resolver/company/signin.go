@@ -19,9 +19,10 @@ import (
 // SignIn is a verified sign-in.
 type SignIn struct {
 	Passport registry.ID
-	Key      jws.Multikey // the holder's signing key; end the session when the passport no longer lists it
-	Nonce    string       // copied from the request
-	Until    time.Time    // after this time, Company.SignIn rejects the same response as expired
+	// Key is the holder's signing key. End the session when the passport no longer lists this key.
+	Key   jws.Multikey
+	Nonce string    // copied from the request
+	Until time.Time // after this time, Company.SignIn rejects the same response as expired
 
 	// Access is nil if the request asked for no grant. The wallet may reuse an existing grant, which can allow more
 	// than was requested and can start in a different month.

@@ -29,9 +29,11 @@ const (
 
 // Status is the result of Company.Status.
 type Status struct {
-	State  State
-	Reason grant.Reason // why the grant is not Active. Log it, and act only on State
-	Grant  *grant.Grant // the stored grant. If State is Active, this may be a successor: store it instead
+	State State
+	// Reason says why the grant is not Active. It is meant for logging: base decisions only on State.
+	Reason grant.Reason
+	// Grant is the stored grant or, if State is Active, possibly its successor. Store a successor in place of the old grant.
+	Grant *grant.Grant
 }
 
 // expiryGrace is how long after its expiry an unusable grant stays Paused. The holder may have renewed the grant at a vault that
@@ -58,7 +60,7 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	if reason := voidedBy(self, g); reason != "" {
 		return Status{Ended, reason, g}, nil
 	}
-	now := self.Proof.AsOf.Millis().Time() // never ahead of the registry's clock
+	now := self.Proof.AsOf.Millis().Time() // this time cannot be ahead of the registry's clock
 
 	if err := c.checkOwnKey(ctx); err != nil {
 		return Status{}, err

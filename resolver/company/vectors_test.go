@@ -63,7 +63,7 @@ func (v vector) Find(_ context.Context, id string, q resolver.Query) (*resolver.
 	switch {
 	case found == nil:
 		return nil, &resolver.Error{Kind: resolver.Absent}
-	case found.Proof.Stale && v.State == "": // the real resolver enforces this with Options.MaxStale
+	case found.Proof.Stale && v.State == "": // the real resolver enforces this limit through Options.MaxStale
 		return nil, &resolver.Error{Kind: resolver.Unreachable}
 	case found.Status != registry.Active:
 		return nil, &resolver.Error{Kind: resolver.Gone, Result: found}

@@ -144,13 +144,13 @@ func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
 
 	switch {
 	case !below:
-		h.Set("Location", "explorer/") // relative, like all links, because a proxy may add a path prefix
+		h.Set("Location", "explorer/") // all links are relative, because a proxy may add a path prefix
 		w.WriteHeader(http.StatusFound)
 		return nil
 	case route == "style.css":
 		ServeStyleSheet(w, r)
 		return nil
-	case route == "home.js": // for the server's home page, which also uses the style sheet
+	case route == "home.js": // the server's home page loads this script and the style sheet
 		serveFile(w, r, "pages/home.js")
 		return nil
 	}

@@ -23,7 +23,7 @@ type history struct {
 type operation struct {
 	registry.Accepted
 	Changes   []string
-	Decisions []decision // the decisions between this operation and the next, newest first
+	Decisions []decision // the decisions made after this operation and before the next one, newest first
 }
 
 // decision is an accreditation decision that the registry's operator made about an organisation.

@@ -28,7 +28,7 @@ const (
 	// and mostly cached. An identifier lookup costs more, because a visitor can make up any number of identifiers.
 	rowCost = 0.1
 
-	scanTime = 2 * time.Second // time limit of a scan, applied only after the first page
+	scanTime = 2 * time.Second // time limit of a scan; the first page is exempt
 )
 
 var notAName = message(http.StatusBadRequest, "Invalid search", "Enter the start of an organisation's name, its domain or its LEI.")

@@ -128,7 +128,7 @@ func (e visit) lookUp(ctx context.Context, id registry.ID, before string, fresh 
 		// Fetching the history may reveal that a strand or its provider has changed. To detect that, compare the cached strands
 		// before and after the fetch.
 		strands := e.cachedStrands(historyCtx, id)
-		content.History, err = e.historyOf(historyCtx, r, before) // after an error, the page says that the history is missing
+		content.History, err = e.historyOf(historyCtx, r, before) // if this fails, the page says that the history is missing
 		strandsChanged := strands != nil && !reflect.DeepEqual(strands, e.cachedStrands(historyCtx, id))
 		if (errors.Is(err, errOutdated) || strandsChanged) && !fresh {
 			return e.lookUp(ctx, id, before, true)

@@ -9,8 +9,9 @@ import (
 // orgStatus is the status that the pages display for an organisation, or for an accreditation decision.
 type orgStatus struct {
 	Label, Tone string
-	Warning     string // why the organisation's details are unreliable; empty if it is accredited
-	Reason      string // the operator's public reason for the decision behind this status
+	// Warning says why the organisation's details are unreliable. It is empty if the organisation is accredited.
+	Warning string
+	Reason  string // the reason that the operator published for this status
 }
 
 var (
@@ -35,7 +36,7 @@ func statusOf(r *resolver.Result) *orgStatus {
 
 	o := r.Organisation
 	switch {
-	case o != nil && o.Status == registry.OrgRevoked: // closing the record must not hide a revocation
+	case o != nil && o.Status == registry.OrgRevoked: // show a revocation even if the record has since been closed
 		return new(decided(o.Status, o.Reason))
 	case r.Status != registry.Active:
 		return new(statusClosed)

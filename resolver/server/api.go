@@ -88,8 +88,9 @@ func NewAPI(lookupConfig lookup.Config, apiConfig APIConfig, log *slog.Logger) (
 	}
 
 	s := &API{Server: shared, records: p}
-	s.RejectionCounter("misses")                                // creates the counter at 0
-	s.RegisterBudgetGauge("lines", func() float64 { return 0 }) // a resolver accepts no writes, but exports a node's metrics
+	s.RejectionCounter("misses") // creates the counter at 0
+	// A resolver accepts no writes. It has this gauge only so that it exports the same metrics as a node.
+	s.RegisterBudgetGauge("lines", func() float64 { return 0 })
 
 	get := []string{http.MethodGet, http.MethodHead}
 	s.AddRoute(get, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).Vary = lookup.ValueVaryCoding
@@ -183,14 +184,16 @@ type batchLookups struct {
 
 func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error) {
 	p := b.records
-	stamp := new(resolver.Stamp) // filled with the result's dependencies, so that Resolver.Current can detect a change
+	// The stamp collects the result's dependencies, so that Resolver.Current can detect a change.
+	stamp := new(resolver.Stamp)
 	q := p.query(r, w, stamp)
 	q.Batch = b.batch
 	q.After = b.after
 
 	began := time.Now()
 	ctx := r.Context()
-	if b.batch != nil { // use an idle timeout: on a slow link, a batch's lookups queue behind each other
+	// On a slow link, a batch's lookups queue behind each other. They therefore get an idle timeout instead of a deadline.
+	if b.batch != nil {
 		q.Silence = p.Deadline
 	} else {
 		var cancel func()
@@ -355,7 +358,7 @@ func rolesAndEndpoints(r *resolver.Result) *registry.Record {
 		Roles     []registry.Role     `json:"roles"`
 		Endpoints []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(r.Record, &members) // already parsed once during verification; empty if the record is gone
+	_ = wire.Decode(r.Record, &members) // verification has already parsed the record; members stays empty if it is gone
 	return &registry.Record{Roles: members.Roles, Endpoints: members.Endpoints}
 }
 

@@ -19,9 +19,10 @@ import (
 // A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. A slow country therefore
 // does not delay the lookups in other countries. It delays only the writing of the response, whose lines are in request order.
 const (
-	batchFetches   = 64      // goroutines per batch; if there are more countries, each still gets one
+	// batchFetches is the number of goroutines per batch. Every country gets at least one, even if that exceeds this number.
+	batchFetches   = 64
 	countryFetches = 16      // maximum goroutines per country
-	bufferPerID    = 2 << 10 // bytes per identifier for buffering lines until they are written
+	bufferPerID    = 2 << 10 // size of the output buffer, in bytes per identifier
 
 	// flushEvery is the longest time for which finished lines are buffered. If the link to a registry is slow, waiting for a full
 	// buffer would look like a stall to the client.
@@ -41,7 +42,7 @@ type fetchedBatch struct {
 	lookups *batchLookups
 
 	lines    []pendingLine // one for each of IDs
-	buffered atomic.Int64  // bytes in lines that are not written yet
+	buffered atomic.Int64  // total size in bytes of the lines that are not written yet
 }
 
 func (p *resolverRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
@@ -80,7 +81,7 @@ func (p *resolverRecords) answerBatch(b *lookup.Batch, after *resolver.Cursor) e
 // start starts the goroutines that fetch the lines.
 func (b *fetchedBatch) start(fetching *sync.WaitGroup) {
 	b.lines = make([]pendingLine, len(b.IDs))
-	byCountry := map[registry.Country][]int{} // indexes in b.IDs; invalid identifiers have the empty country
+	byCountry := map[registry.Country][]int{} // indexes into b.IDs; invalid identifiers are listed under ""
 	for i, did := range b.IDs {
 		var country registry.Country
 		if id, err := registry.ParseID(did); err == nil {
@@ -146,7 +147,8 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 			continue
 		}
 		if ctx.Err() != nil || w.Write(out) != nil {
-			return ctx.Err() // may be nil after a failed write, which means that the client has disconnected
+			// A failed write means that the client has disconnected. In that case, ctx.Err() may be nil.
+			return ctx.Err()
 		}
 		out = out[:0]
 

@@ -86,7 +86,7 @@ func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, err
 // could not write its manifest. dir is the data directory, and path is the database inside it. The error's kind is Unavailable.
 func checkRoomToOpen(dir, path string) error {
 	const margin = 1 << 20
-	need := uint64(margin)         // plus the size of the largest write-ahead log
+	need := uint64(margin)         // the loop adds the size of the largest write-ahead log
 	entries, _ := os.ReadDir(path) // if this fails, pebble.Open will report why
 	for _, entry := range entries {
 		if info, err := entry.Info(); err == nil && filepath.Ext(entry.Name()) == ".log" {

@@ -33,7 +33,7 @@ type faults struct {
 
 	mu      sync.Mutex // held while the files are read, so that only one caller reads them
 	checked time.Time  // when checkFiles last read the files
-	files   error      // the result of that read
+	files   error      // the result of the last read of the files
 }
 
 // noteDamage is pebble.EventListener.DataCorruption.

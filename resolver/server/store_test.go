@@ -244,7 +244,8 @@ func TestReadErrorIsReportedUntilDiskRecovers(t *testing.T) {
 	}
 
 	fault.Off()
-	if err := s.checkReadable(); err != nil { // must recover without a Get, as an unready resolver has no traffic
+	// An unready resolver gets no traffic, so the store must recover without a call of Get.
+	if err := s.checkReadable(); err != nil {
 		t.Errorf("checkReadable after the fault: got %v, want nil", err)
 	}
 }

@@ -19,8 +19,9 @@ import (
 )
 
 const (
-	repeatAfter    = time.Minute // minimum interval between log lines for one kind of failure in one country
-	shortestOutage = time.Second // keeps one failing record among good ones from causing repeated recovery messages
+	repeatAfter = time.Minute // minimum interval between log lines for one kind of failure in one country
+	// shortestOutage prevents repeated recovery messages when one record keeps failing while others succeed.
+	shortestOutage = time.Second
 )
 
 // FetchLogger logs and counts the results of a resolver's fetches. It is safe for concurrent use.
@@ -43,7 +44,7 @@ type failure struct {
 type outage struct {
 	began    time.Time
 	failures int
-	cause    string // the first failure's error, kept because its log line may have been suppressed
+	cause    string // the first error; kept because its log line may have been suppressed
 	logged   bool
 }
 
@@ -62,7 +63,7 @@ func NewFetchLogger(log *slog.Logger, cache resolver.Dir, metrics prometheus.Reg
 // EvidenceCount returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name, such as
 // temporary files.
 func (l *FetchLogger) EvidenceCount() int {
-	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // absent until a log misbehaves
+	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // the directory does not exist until a log misbehaves
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 

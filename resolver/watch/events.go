@@ -31,13 +31,15 @@ const (
 	Start     EventKind = "start"     // discard all rows
 	Result    EventKind = "result"    // insert or replace a row
 	Freshness EventKind = "freshness" // a row is no longer known to be fresh, or is fresh again
-	Removed   EventKind = "removed"   // delete a row, which was removed from the list
+	Removed   EventKind = "removed"   // delete a row that is no longer in the list
 	Heartbeat EventKind = "heartbeat" // the fresh rows may be used until Event.Until
 )
 
 const (
-	freshFor       = 90 * time.Second // a usable row includes every change older than this
-	lease          = 10 * time.Second // a heartbeat's lifetime; freshFor minus lease must cover an idle registry's 60 s between seals
+	freshFor = 90 * time.Second // a usable row includes every change older than this
+	// The lease is a heartbeat's lifetime. The difference between freshFor and lease must cover the 60 s between the seals of an
+	// idle registry.
+	lease          = 10 * time.Second
 	heartbeatEvery = 2 * time.Second
 )
 

@@ -30,7 +30,9 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	asOf     map[registry.Country]wire.Time // how fresh each country is; absent while following it fails or pages are pending
+	// asOf holds the time up to which each country's changes are known. A country has no entry while following its log fails, or
+	// while pages are pending.
+	asOf map[registry.Country]wire.Time
 }
 
 // page is the result of one Resolver.Changes call.
@@ -153,7 +155,7 @@ func markChanged(rows []*row, changed map[string]bool) {
 	}
 
 	for _, matched := range byToken {
-		if len(matched) == 1 { // the change is this row's own: only a provider's token matches several rows
+		if len(matched) == 1 { // the change affects only this row; a provider's token can match several rows
 			matched[0].want(urgent)
 		}
 	}
@@ -168,7 +170,9 @@ func (r *row) want(p priority) {
 // the time at which the lookup started.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
-	if found.Tokens != nil { // nil if a provider's country is down, for example; the old tokens then still reveal a removed key
+	// Tokens can be nil, for example if a provider's country is down. Keep the old tokens then, because they still reveal a
+	// removed key.
+	if found.Tokens != nil {
 		r.tokens = found.Tokens
 	}
 

@@ -36,7 +36,7 @@ type LookupResult struct {
 type priority int
 
 const (
-	inRound priority = iota // in the next round, unless the feed covers the row
+	inRound priority = iota // look the row up in the next round, unless the feed covers it
 	soon                    // the row is new or due, or shares a change with other rows
 	urgent                  // the feed has shown a change that affects only this row
 )
@@ -125,7 +125,7 @@ func (w *Watch) finish(j *job) error {
 		var facts recorddiff.Facts
 		facts, r.failure = j.outcome(i)
 		if facts == nil {
-			if j.priority != inRound { // the row's last result may be outdated, so it is no longer fresh
+			if j.priority != inRound { // the row's last result may be outdated, so the row is no longer fresh
 				r.asOf = 0
 			}
 			continue

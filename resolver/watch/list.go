@@ -30,17 +30,18 @@ type Item struct {
 type row struct {
 	Item
 	unlisted time.Time // when the row disappeared from the list; zero while the row is listed
-	removed  bool      // no longer watched, although the running round may still refer to it
+	removed  bool      // the row is no longer watched, but the running round may still refer to it
 
 	wanted  priority // priority of the next lookup
 	busy    bool     // a running job includes this row
 	failure *failure // why the last lookup failed, or nil
 
-	tokens    []string           // from the last result that had tokens: see resolver.Result.Watch
+	tokens    []string           // the tokens of the last result that had any; see resolver.Result.Watch
 	countries []registry.Country // the countries of the record and its providers
-	tracked   bool               // true if the feed will report every change since the last result, under one of the tokens
-	asOf      wire.Time          // the last result includes every change up to this time
-	due       wire.Time          // once asOf passes this time, the row needs a lookup even without a change
+	// The row is tracked if its tokens cover every change since the last result, so that the feed will report each change.
+	tracked bool
+	asOf    wire.Time // the last result includes every change up to this time
+	due     wire.Time // once asOf passes this time, look the row up even if nothing has changed
 
 	reported uint64 // digest of the result last reported in table mode, or 0
 	fresh    bool   // the freshness last reported in table mode
@@ -48,7 +49,9 @@ type row struct {
 
 const (
 	checkListEvery = 5 * time.Second
-	keepUnlisted   = 10 * time.Second // grace period for an unlisted row, in case the list was read half written
+	// keepUnlisted is how long a row is kept after it disappears from the list. The list may have been only half written when it
+	// was read.
+	keepUnlisted = 10 * time.Second
 )
 
 type watchedList struct {

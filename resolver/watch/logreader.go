@@ -13,7 +13,7 @@ import (
 // LogReader reads the entries of one registry's log from its event stream, without verifying them.
 type LogReader struct {
 	Registry     *client.Client
-	Linearizable func() (*client.Client, error) // returns another client of that registry, with linearizable reads
+	Linearizable func() (*client.Client, error) // returns a second client for the same registry, whose reads are linearizable
 	Follow       client.Follow
 	IDs          []registry.ID // the records to show; empty means all
 }

@@ -56,7 +56,7 @@ func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wi
 	}
 	spans, end, err := locate(ctx, reg, ids)
 	if err != nil || end == 0 {
-		return wire.Cursor{}, nil // fall back to reading the whole log, which reports the failure if it persists
+		return wire.Cursor{}, nil // the caller then reads the whole log, and reports the failure if it persists
 	}
 
 	for _, part := range joinSpans(spans, end) {

@@ -27,11 +27,12 @@ type rounds struct {
 
 	left   []*row         // the rows that the running round has not reached
 	looked int            // number of rows looked up in the running round
-	first  map[string]int // counts of first-time results since the last round, by status
+	first  map[string]int // by status: how many rows got their first result since the last round
 
-	missing   map[string]int  // counts of rows without a result after the last round, by error kind
-	warned    map[outage]bool // outages already reported; an entry stays until no lookup fails with its error kind
-	untrusted int             // number of identifiers whose country is not in the trust file or zone
+	missing map[string]int // by error kind: how many rows had no result after the last round
+	// warned holds the outages that were already reported. An entry is removed once lookups stop failing with its error kind.
+	warned    map[outage]bool
+	untrusted int // number of identifiers whose country is not in the trust file or zone
 }
 
 // nextOfRound returns the next batch of rows to poll, and first starts a round if one is due. It ends the round if no rows are

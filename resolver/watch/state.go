@@ -56,7 +56,7 @@ func (w *Watch) openStore(state StateFileConfig) (err error) {
 
 	if w.shared != "" {
 		now := w.env.Now()
-		_ = os.Chtimes(path, now, now) // record the use, since a run without changes writes nothing
+		_ = os.Chtimes(path, now, now) // mark the file as used, because a run without changes does not write to it
 		removeUnused(filepath.Join(state.Wallet, "watch", "unnamed"), now.Add(-keepUnnamed))
 	}
 	return nil

@@ -37,8 +37,10 @@ type Env struct {
 	// regular files.
 	Reread func() (List, error)
 
-	RoundInterval time.Duration // time between the starts of rounds; if 0, each pause is as long as a round takes
-	TableMode     bool          // report all kinds of Event, not only changed results
+	// RoundInterval is the time between the starts of two rounds. If it is 0, each pause lasts as long as the next round is
+	// expected to take, but at least shortestRest.
+	RoundInterval time.Duration
+	TableMode     bool // report all kinds of Event, not only changed results
 }
 
 // Watch resolves a list of identifiers, and reports changes in the results. Only the goroutine that calls Run or RunOnce uses its

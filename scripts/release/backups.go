@@ -33,7 +33,7 @@ func backupOf(server unit) (backupJob, bool) {
 func (j backupJob) dir() string { return "/var/backups/" + j.server.name }
 
 var (
-	sandboxLines = regexp.MustCompile(`(?m)^ProtectHome=.*\n(.+\n)+`) // to the end of the section
+	sandboxLines = regexp.MustCompile(`(?m)^ProtectHome=.*\n(.+\n)+`) // matches up to the end of the section
 	capability   = regexp.MustCompile(`CAP_\w+`)
 )
 

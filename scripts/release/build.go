@@ -114,7 +114,8 @@ func (r *release) build(t target) (string, error) {
 	if _, err := r.goCommand(t, "build", "-ldflags", "-s -w -X main.version="+r.version, "-o", path, "./cmd/dcann"); err != nil {
 		return "", err
 	}
-	path, err := filepath.EvalSymlinks(path) // in the systemd units that it prints, dcann uses its own path with symlinks resolved
+	// Resolve symlinks, as dcann does when it writes its own path into the systemd units that it prints.
+	path, err := filepath.EvalSymlinks(path)
 	r.programs[t] = path
 	return path, err
 }

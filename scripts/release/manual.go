@@ -33,7 +33,7 @@ func (r *release) sharedFiles(program string, commands []command) (files []file,
 
 // command holds the parsed help of one dcann command.
 type command struct {
-	path, short string            // the path begins with "dcann"
+	path, short string            // the full command, beginning with "dcann", and its summary
 	sections    map[string]string // keyed by help heading; "Description" holds the text before the first heading
 	below       [][2]string       // the path and summary of each subcommand
 }
@@ -89,7 +89,7 @@ func rootCommands(program string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	listed, _, _ := strings.Cut(completed, "\n:") // cobra ends with a line ":DIRECTIVE"
+	listed, _, _ := strings.Cut(completed, "\n:") // cobra's output ends with the line ":DIRECTIVE"
 	return strings.ReplaceAll(listed, "\t", " "), nil
 }
 

@@ -257,7 +257,7 @@ func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 	const all = "dcann dcann-connector dcann-gate dcann-wallet"
 
 	for name, c := range map[string]struct {
-		users, shared string // the existing users, and the servers whose directories belong to dcann
+		users, shared string // users: the existing users; shared: the servers whose directories dcann owns
 		list          string // the content of the file "shared-user"
 		refused       string // the servers that the refusal must name
 		created       string

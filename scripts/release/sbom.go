@@ -19,7 +19,7 @@ import (
 type component struct {
 	path, version string
 	sum           string   // as in go.sum
-	notices       []byte   // the texts of its licences and notices
+	notices       []byte   // the texts of the component's licences and notices
 	licences      []string // their SPDX identifiers
 	npm           bool
 }
@@ -99,7 +99,7 @@ func (c *component) readNotices(dirs []string) error {
 
 			c.notices = append(append(c.notices, content...), '\n')
 			for _, found := range licensecheck.Scan(content).Match {
-				if found.ID != "GooglePatentsFile" { // a patent grant, which has no SPDX identifier
+				if found.ID != "GooglePatentsFile" { // skip this patent grant, because it has no SPDX identifier
 					c.licences = append(c.licences, found.ID)
 				}
 			}

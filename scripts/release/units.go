@@ -12,7 +12,7 @@ import (
 
 // unit is the systemd unit of one server, as dcann prints it for that server's example config file.
 type unit struct {
-	name    string // without ".service"; also the name of the unit's user
+	name    string // the unit's name without ".service", which is also its user's name
 	content string
 	dirs    []string // the directories that the server may write to; the first holds its data
 }

@@ -36,7 +36,7 @@ type importGraph map[string]*pkg
 // pkg holds the facts that were parsed from a package's files.
 type pkg struct {
 	imports   []string // relative paths for this module's packages, full import paths for others
-	described bool     // one of its files has a package comment
+	described bool     // one of the package's files has a package comment
 }
 
 // No package may have a vague name such as "util", and the packages that third parties import must not pull in heavy modules.

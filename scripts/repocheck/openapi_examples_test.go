@@ -149,7 +149,7 @@ var signedText = regexp.MustCompile(`("jws":)?"(eyJ[\w-]+\.[\w-]+\.[\w-]+)(~[\w~
 
 // signedExample is a JWS that was found in an example.
 type signedExample struct {
-	text    string // for an operation, this includes the disclosures
+	text    string // the signed text; an operation's text includes its disclosures
 	message jws.Message
 	claims  struct {
 		Iss registry.ID

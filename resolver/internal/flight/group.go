@@ -58,7 +58,7 @@ type QueueingGroup[T any] struct {
 
 	mu      sync.Mutex
 	running map[string]int
-	waiting map[string]*Flight[T] // queued; starts when a running flight with the same name ends
+	waiting map[string]*Flight[T] // each flight here starts when a running flight with the same name ends
 }
 
 // NewQueueingGroup returns an empty QueueingGroup. If a running flight fails with outageErr, the flight queued behind it does not

@@ -16,7 +16,7 @@ type ChangeStatus int
 const (
 	Unknown            ChangeStatus = iota // the log cannot show whether the response is current
 	NeedsEarlierLeaves                     // the leaves before ChangeSummary.From must be read first
-	Unchanged                              // unchanged up to the log size ChangeSummary.To
+	Unchanged                              // nothing has changed up to the log size ChangeSummary.To
 	Changed
 )
 

@@ -12,7 +12,7 @@ type Verdict int
 const (
 	Fetch Verdict = iota // do not serve the cached response
 	Fresh                // serve it
-	Stale                // serve it, marked as stale
+	Stale                // serve the cached response, marked as stale
 )
 
 // TrustStatus describes how the keys that verified a response relate to the currently trusted keys.
@@ -37,9 +37,9 @@ const (
 type ZoneStatus int
 
 const (
-	ConflictingZone ZoneStatus = iota // the two versions contradict each other
+	ConflictingZone ZoneStatus = iota // the registry's root zone contradicts the resolver's
 	NewerZone
-	SameOrOlderZone // the registry's version is the same or older, or there is no root zone
+	SameOrOlderZone // the registry's root zone is not newer than the resolver's, or there is no root zone
 )
 
 // CachedResponseFacts describe one cached response, and what the resolver has learnt since fetching it. The zero
@@ -53,21 +53,21 @@ type CachedResponseFacts struct {
 
 	Absent             bool // the response proves that the record does not exist
 	SuspendedOrRevoked bool // the record is a suspended or revoked organisation
-	Incomplete         bool // an earlier release stored the response without fields that this release needs
+	Incomplete         bool // the response lacks required fields, because an earlier release stored it
 
 	Trust TrustStatus
 	Log   LogStatus
 	Zone  ZoneStatus
 
-	RecordChanged         bool // a later change to the record or one of its strands is known
+	RecordChanged         bool // the record or one of its strands is known to have changed since the fetch
 	ProviderChanged       bool // a strand's provider is known to have changed since the fetch
-	CanRecomputeEndpoints bool // the response has the data to recompute that provider's endpoints
+	CanRecomputeEndpoints bool // the response has enough data to recompute a changed provider's endpoints
 }
 
 // AgeLimits are the maximum ages of a cached response.
 type AgeLimits struct {
 	TTL        time.Duration // since the fetch
-	AbsenceTTL time.Duration // replaces TTL for a proof of absence, if shorter
+	AbsenceTTL time.Duration // applies to a proof of absence, if it is shorter than TTL
 	MaxAge     time.Duration // since the registry's signed timestamp
 	MaxStale   time.Duration // replaces TTL and MaxAge during an outage
 }
@@ -100,7 +100,7 @@ func JudgeCachedResponse(f CachedResponseFacts, l AgeLimits) (_ Verdict, validUn
 		verdict, validUntil = Fresh, f.expiry(l.TTL, l.MaxAge)
 	}
 
-	clockSetBack := f.Now.Before(f.Fetched) // the response's age is then unknown
+	clockSetBack := f.Now.Before(f.Fetched) // if the clock was set back, the response's age is unknown
 	if clockSetBack || !f.Now.Before(validUntil) {
 		return Fetch, time.Time{}
 	}

@@ -14,12 +14,12 @@ import (
 // MoveHistory summarises a moved passport's history, as proved by one country.
 type MoveHistory struct {
 	Country        registry.Country
-	TimelineNumber uint64        // timeline of the log that proved it; 0 for a country's first log
+	TimelineNumber uint64        // timeline of the log that proved the history; 0 for a country's first log
 	Head           registry.OpID // empty after a purge
 
 	Openings  map[registry.Country]merkle.Opening  // the passport's entries in each country, including this one
 	ClosedIn  map[registry.Country]uint64          // the timeline in which each source registry last closed the history
-	ClosedAt  map[registry.Country]registry.Millis // the time of that closing
+	ClosedAt  map[registry.Country]registry.Millis // when each source registry last closed the history
 	Transfers []registry.OpID                      // transfer operations, including undone ones
 }
 
@@ -37,8 +37,8 @@ const (
 
 // ContinuityWith compares this history with a source registry's copy, which ends when the passport left that registry.
 func (a MoveHistory) ContinuityWith(source MoveHistory) Continuity {
-	carried := a.Openings[source.Country]     // the source registry's part of the history, as the new country has it
-	closed := source.Openings[source.Country] // the same part, as the source registry has it
+	carried := a.Openings[source.Country]     // the source's part of the history, according to the new country
+	closed := source.Openings[source.Country] // the source's part of the history, according to the source itself
 
 	switch {
 	case carried == closed, a.continuesRepeated(source), a.continuesReclosed(source):

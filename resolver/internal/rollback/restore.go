@@ -12,7 +12,7 @@ import (
 type Kind int
 
 const (
-	HashOnly    Kind = iota // proved by its hash only, without a history
+	HashOnly    Kind = iota // only the subject's hash was proved, not its history
 	Countrywide             // the policy, or the version of the root zone
 	Strand
 	Record
@@ -38,7 +38,7 @@ type Verdict int
 
 // The results of JudgeAfterRestore.
 const (
-	Accept       Verdict = iota // merge it into the high-water mark
+	Accept       Verdict = iota // merge the proved state into the high-water mark
 	Ignore                      // keep the known high-water mark
 	ChangeLost                  // a restore has lost a change
 	NeedsHistory                // fetch the record's history to decide

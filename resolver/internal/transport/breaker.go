@@ -30,13 +30,16 @@ const (
 type Breaker struct {
 	now func() time.Time
 
-	mu        sync.Mutex
-	scope     any
-	unreached []string          // records whose consecutive fetches reached no node, up to BreakerThreshold
-	country   outage            // zero while the breaker is closed
-	probe     *probe            // the one fetch that runs while the breaker is half open; otherwise nil
-	rejected  time.Time         // time of the last rejection by the open breaker, or the end of the last probe in steady traffic
-	records   map[string]outage // failures of single records
+	mu    sync.Mutex
+	scope any
+	// unreached lists the records of the latest consecutive fetches that reached no node. It has at most BreakerThreshold
+	// entries.
+	unreached []string
+	country   outage // zero while the breaker is closed
+	probe     *probe // the one fetch that runs while the breaker is half open; otherwise nil
+	// rejected is when the open breaker last rejected a fetch. Under steady traffic, the end of a probe also updates it.
+	rejected time.Time
+	records  map[string]outage // failures of single records
 }
 
 type probe struct {

@@ -20,7 +20,7 @@ const (
 // full.
 type budget struct {
 	mu        sync.Mutex
-	debt      int // the number of responses needed to replace the tokens in use
+	debt      int // how many responses must arrive to refill the bucket
 	lastStall time.Time
 	total     uint64 // hedges so far, with or without a token
 }

@@ -12,7 +12,8 @@ import (
 
 // The limits on concurrent fetches from one country.
 const (
-	MaxRunning = 128  // allows 420 lookups per second at 300 ms latency, or a third of that with 2% packet loss
+	// MaxRunning allows 420 lookups per second at a latency of 300 ms. With 2% packet loss, it allows a third of that rate.
+	MaxRunning = 128
 	MaxQueued  = 1024 // includes the running fetches
 )
 

@@ -37,7 +37,7 @@ type Node struct {
 	all        flow
 	bulk       flow
 	idle       idleState
-	obstacle   error // the last request's error, if DNS or the proxy caused it
+	obstacle   error // the last request's error, if DNS or the proxy was at fault
 	lastResult time.Time
 
 	// The state of the node's rate limit.
@@ -54,7 +54,7 @@ type flow struct {
 
 	// The time to the first byte, smoothed as in RFC 6298.
 	latency, variation time.Duration
-	lastSlow           time.Time // when latency was last at least shortestStall
+	lastSlow           time.Time // the last time that the latency reached or exceeded shortestStall
 }
 
 // slowMemory is how long a node is still treated as slow after its measured latency has dropped. Duplicate requests bypass the
@@ -109,7 +109,7 @@ func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 		f.latency += (latency - f.latency) / 8
 		if f.latency >= shortestStall {
 			f.lastSlow = time.Now()
-		} else if wasSlow { // the slow period has used up the tokens; restore one in case the node hangs next
+		} else if wasSlow { // the slow period used up the hedging tokens; restore one in case the node now hangs
 			n.country.attempts.allowOne()
 		}
 	}

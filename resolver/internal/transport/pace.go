@@ -18,9 +18,11 @@ const (
 
 // BulkRequestSizer sizes a batch's bulk requests (groups) according to the measured speed of the link to one country.
 type BulkRequestSizer struct {
-	Size      int  // the current maximum number of records in a group
-	Slow      bool // a group exceeded TargetGroupDuration. Stays set, since smaller groups are faster even on a slow link
-	Delivered int  // records that have arrived so far
+	Size int // the current maximum number of records in a group
+	// Slow is set once a group has exceeded TargetGroupDuration. It is never cleared, because smaller groups arrive sooner even
+	// on a slow link.
+	Slow      bool
+	Delivered int // records that have arrived so far
 
 	largest int
 }
@@ -48,7 +50,7 @@ func (p *BulkRequestSizer) AdjustSize(deliveredRecords, deliveredBefore int, too
 	}
 
 	p.Size = fitting
-	if deliveredRecords > 0 { // a failed request may be the node's fault, and does not show that the link is slow
+	if deliveredRecords > 0 { // a failed request does not prove a slow link: the node may be at fault
 		p.Slow = true
 	}
 }

@@ -39,10 +39,10 @@ func hasRetryBudget(ctx context.Context) bool { return ctx.Value(retryBudgetKey{
 // about to give up, so serving it would waste quota.
 type retryBudget struct {
 	mu        sync.Mutex
-	debt      int // the number of responses needed to replace the tokens in use
+	debt      int // how many responses must arrive to refill the budget
 	streak    int // successful responses since the last 429
 	lastRetry time.Time
-	waiting   []chan struct{} // one channel per request, oldest first; a send wakes that request
+	waiting   []chan struct{} // one channel per waiting request, oldest first; send on it to wake the request
 }
 
 // await blocks until it can take a token. It returns false if ctx ends first, or if all of the request's callers stop waiting.

@@ -111,7 +111,8 @@ func (f Facts) addContent(signed []byte) {
 		Roles        []string            `json:"roles"`
 		Endpoints    []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(signed, &c) // ignore errors: a change in a part that cannot be decoded still shows as a new operation
+	// Ignore decoding errors. A change in a part that cannot be decoded is still reported as a new operation.
+	_ = wire.Decode(signed, &c)
 
 	f["rotation-keys"] = strings.Join(c.Rotation, " ")
 	f["roles"] = strings.Join(c.Roles, " ")
@@ -179,7 +180,7 @@ func Compare(previous, current Facts) (changes []Change, toStore Facts) {
 		}
 	}
 
-	if len(changes) > 1 { // drop the "operation" change, since the other changes describe it
+	if len(changes) > 1 { // drop the "operation" change, because the other changes say what the operation did
 		changes = slices.DeleteFunc(changes, func(c Change) bool { return c.What == "operation" })
 	}
 	return changes, toStore

@@ -13,7 +13,7 @@ import (
 // job is one measured operation, which becomes one row of the printed table.
 type job struct {
 	name string
-	cost func(context.Context, *passport) (time.Duration, error) // the CPU time of doing the job once
+	cost func(context.Context, *passport) (time.Duration, error) // runs the job once, and returns its CPU time
 }
 
 // printRow measures the job for each passport in turn, and prints the median costs. An extra first round warms the caches, and is

@@ -24,7 +24,7 @@ const strandClass = "PurchasesAndSpendingHabit"
 type passport struct {
 	operations, strands int
 
-	name    string // prefix of its file names
+	name    string // prefix of the passport's file names
 	id      registry.ID
 	created registry.OpID
 	visitor *http.Client // the HTTP client that looks up this passport

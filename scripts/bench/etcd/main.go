@@ -161,7 +161,7 @@ func (c *conn) put(ctx context.Context, key, value []byte) error {
 	}
 
 	status := answer.Trailer.Get("Grpc-Status")
-	if status == "" { // a response without a message has the status in its header
+	if status == "" { // a response without a message has its status in the header, not the trailer
 		status = answer.Header.Get("Grpc-Status")
 	}
 	if status != "0" {

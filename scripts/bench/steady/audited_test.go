@@ -77,7 +77,7 @@ type auditedCountry struct {
 	auditor *sitetest.Process
 	client  *client.Client
 	trust   *proof.Trust
-	ids     []registry.ID // passports with real signatures, which a grown registry lacks
+	ids     []registry.ID // passports with real signatures; a grown registry has no such passports
 }
 
 // startAuditedCountry starts a node whose witness quorum is a single auditor. It does not start the auditor.

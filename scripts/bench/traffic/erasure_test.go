@@ -61,7 +61,8 @@ func (r *run) erasure() error {
 	state := float64(stateBytes) / megabyte
 	pass := float64(after.Written-before.Written) / megabyte
 	interval := passInterval(stateBytes)
-	logRate := 2 * logBytes / megabyte / scrubEvery.Seconds() // a full Raft log, rewritten twice per scrubEvery
+	// A full Raft log is rewritten twice per scrubEvery.
+	logRate := 2 * logBytes / megabyte / scrubEvery.Seconds()
 	target := max(1, state/2/(24*time.Hour).Seconds())
 
 	report("what erasure writes on average", fmt.Sprintf("≤ %.1f MB/s", target),

@@ -36,7 +36,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 		work.Go(func() { _, _ = proc.Exec(busy, exec.Command("sh", "-c", "while :; do :; done")) })
 	}
 	work.Go(func() {
-		for busy.Err() == nil { // an election can abort the command; running it again resumes its work
+		for busy.Err() == nil { // an election can abort the command, which resumes its work when it is run again
 			out, _ := t.fleet.Command(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
 				"--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
 			t.log.Info("fill", "output", out)

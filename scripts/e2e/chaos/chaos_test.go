@@ -131,7 +131,7 @@ func TestRunFailsIfItDidTooLittle(t *testing.T) {
 	tests := []struct {
 		violations, acknowledged, subjects, undecided int
 		transfers, minFaults                          int
-		want                                          string // part of the error; empty for success
+		want                                          string // a substring of the expected error; empty for success
 	}{
 		{acknowledged: 300, subjects: 100, transfers: 1, minFaults: 1, want: ""},
 		{acknowledged: 299, subjects: 100, want: "too little to tell: 299 operations"},

@@ -13,7 +13,7 @@ import (
 // checker checks each passport's history once the clients have finished with the passport, and collects the violations. Its
 // methods "take", "add", "found" and "acknowledged" are safe for concurrent use.
 type checker struct {
-	first func() // called at the first violation, once
+	first func() // called once, at the first violation
 	log   *slog.Logger
 	queue chan *history.PassportHistory
 	ended chan struct{}

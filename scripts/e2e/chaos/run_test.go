@@ -38,7 +38,7 @@ type options struct {
 	rate  float64  // total client calls per second
 
 	duration  time.Duration
-	kinds     []nemesis.Kind // nil means all possible kinds
+	kinds     []nemesis.Kind // the kinds of fault to inject; nil means all
 	minFaults int            // minimum number of faults of each kind
 
 	scenes []scene // if set, run these scenarios instead of random faults

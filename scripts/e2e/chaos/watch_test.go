@@ -16,7 +16,7 @@ import (
 type watched struct {
 	mu      sync.Mutex
 	term    uint64
-	changes int // a lower bound: watch may miss a leader between two polls
+	changes int // a lower bound, because a leader may come and go between two polls
 }
 
 // watch polls for a new leader twice a second, and prints the progress every ten seconds.

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 type version struct {
 	name    string
 	tree    string // source directory
-	program string // path of its dcann binary
+	program string // path of this version's dcann binary
 }
 
 // TestRemovalsHaveUpgradeSteps fails if the previous release offers something that this tree lacks, unless an upgrade step

@@ -27,7 +27,8 @@ for (const [name, value] of Object.entries(await import(process.argv[1]))) {
 func javaScriptExports(t *testing.T, v version, entryPoint string) surface {
 	t.Helper()
 	node := exec.Command(testkit.ToolPath(t, "node"), "--input-type=module", "--eval", listExports, entryPoint)
-	node.Dir = filepath.Join(v.tree, "registry", "client", "js") // within a package, Node.js resolves the package's own name
+	// Run in the package's directory, so that Node.js can import the package by its own name.
+	node.Dir = filepath.Join(v.tree, "registry", "client", "js")
 	if entryPoint == "@dcann/importer" {
 		node.Dir = filepath.Join(v.tree, "apps", "importer")
 	}

@@ -43,7 +43,7 @@ const stepTimeout = 2 * time.Minute
 // For any x, $ADDR_x is a free local address, and $PORT_x is its port. Commands use the registry at $ADDR_REGISTRY.
 func removedFromOutput(t *testing.T, before, after version) []item {
 	var was, is surface
-	var running sync.WaitGroup // the scripts mostly wait for proofs
+	var running sync.WaitGroup // run the scripts concurrently, because they mostly wait for proofs
 	running.Go(func() { was = runScripts(t, before) })
 	running.Go(func() { is = runScripts(t, after) })
 	running.Wait()

@@ -61,7 +61,7 @@ func (s *step) add(span string) {
 	if length < 0 {
 		length = len(words)
 	}
-	for n := min(2, length); n <= length; n++ { // an argument may look like a subcommand
+	for n := min(2, length); n <= length; n++ { // add every prefix, because an argument may look like a subcommand
 		s.terms = append(s.terms, strings.Join(words[:n], " "))
 	}
 	s.terms = append(s.terms, term.FindAllString(strings.Join(words[length:], " "), -1)...)

@@ -8,10 +8,12 @@ import (
 
 // An item is something that a user's program may rely on.
 type item struct {
-	owner  string // a command, route, metric, variable or library: "dcann gate restore", "GET /v1/events", "registry/wire"
-	parent string // the dotted path of the enclosing members: "Strand", "record.strands"
-	name   string // a flag, member or exported name. It is empty for the owner itself
-	what   string // its kind or type, so that a change of type counts as a removal
+	// The owner is a command, route, metric, variable or library, such as "dcann gate restore", "GET /v1/events" or
+	// "registry/wire".
+	owner  string
+	parent string // dotted path of the enclosing members, such as "Strand" or "record.strands"
+	name   string // a flag, member or exported name; empty if the item is the owner itself
+	what   string // the item's kind or type; a changed type counts as a removal
 }
 
 // member returns the item for a member of i.

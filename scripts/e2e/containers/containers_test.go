@@ -9,12 +9,12 @@ import "testing"
 type engine struct {
 	name          string // the label in the first line of the guide's code blocks
 	script        string // file name in the engine directory
-	userNamespace bool   // run in a user namespace, which the kubelet needs if there are no cgroups
+	userNamespace bool   // run in a user namespace; the kubelet needs one if there are no cgroups
 
 	nodeCommand string // runs dcann in the backup container of node %s
 	gateCommand string // runs dcann in the gate's backup container
 
-	registryURLs  string // prints where clients reach the registry
+	registryURLs  string // prints the URLs at which clients reach the registry
 	resolverURL   string
 	innerRegistry string // the registry's URL for other containers
 

@@ -45,7 +45,7 @@ func parsePage(text string, e engine) map[string]string {
 			commands := block[1]
 			label := engineLabel.FindStringSubmatch(commands)
 			if label == nil || label[1] == e.name {
-				sections[title] += commands + "test $? = 0\n" // "set -e" ignores a failure before "&&"
+				sections[title] += commands + "test $? = 0\n" // check the exit status, because "set -e" ignores a failure before "&&"
 			}
 		}
 	}

@@ -220,7 +220,7 @@ func (a *attack) watch(resolver *process, p *person) {
 	who := resolver.Name + ": "
 	follows := resolver == a.follower
 
-	var last, whole answer // the last response, and the last that had the strand's endpoint
+	var last, whole answer // the last response, and the last response that included the strand's endpoint
 	for ; !a.over.Load(); a.Sleep(rand.N(400 * time.Millisecond)) {
 		got := answer{asked: time.Now()}
 		res, body, err := get(resolver.url() + wire.RecordPath(p.id))

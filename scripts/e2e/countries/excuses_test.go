@@ -25,7 +25,7 @@ const (
 	lostChange                   // a restore lost an update of a passport
 	lied                         // a country serves false proofs
 	suspended                    // a country is suspended, or has left permanently
-	providerChanged              // a provider's record changed, so an outage may withhold its strands
+	providerChanged              // a provider's record changed, so the provider's strands may be withheld in an outage
 	resolverDown
 	gateDown
 )
@@ -36,7 +36,7 @@ type excuse struct {
 	cause       cause
 	passport    registry.ID
 	country     registry.Country
-	from, until time.Time // until is zero while the cause lasts
+	from, until time.Time // "until" stays zero for as long as the cause lasts
 
 	lifted bool // the board is lifting the suspension, so lookups may fail or succeed
 }
@@ -131,7 +131,7 @@ func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 		return s.hit(s.lately(proved), lied, lostChange)
 	case registry.Suspended:
 		return s.hit(s.lately(proved), suspended)
-	case registry.Unavailable, registry.Stale: // the causes below prevent serving from the cache
+	case registry.Unavailable, registry.Stale: // the causes below keep the resolver from using its cache
 		return s.hit(proved, moving, lied, lostChange, suspended)
 	}
 	return false

@@ -25,7 +25,7 @@ func (n *network) resolvers() []*process {
 // compareResolvers looks up an unchanged passport at both resolvers. The follower must renew the proof without a fetch, and the
 // plain resolver must fetch the passport again. Nothing else may request records from the second country meanwhile.
 func (a *attack) compareResolvers() {
-	unchanged := a.people[4] // its provider is in the same country
+	unchanged := a.people[4] // this person's provider is in the same country
 	neighbour := a.people[1]
 
 	fetchesOf := func(resolver *process) int {

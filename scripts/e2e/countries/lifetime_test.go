@@ -60,7 +60,7 @@ type lifetime struct {
 	cluster string // the directory that "dcann cluster init" wrote
 	witness string // KEY@URL
 	entries int    // number of zone entries generated so far
-	waiting string // file of a zone entry that the board has not yet published
+	waiting string // path of a zone entry that the board has not yet published
 }
 
 // foundFederation starts one country with three voters and three auditors, of which two must cosign.

@@ -28,7 +28,7 @@ import (
 type network struct {
 	*sitetest.Scenario
 
-	servers   *sitetest.Site // a copy of the site without the environment variables meant for commands
+	servers   *sitetest.Site // a copy of the site, without the environment variables that only commands need
 	wires     fleet.Network
 	processes []*process
 	countries []*country

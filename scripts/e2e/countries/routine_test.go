@@ -202,7 +202,7 @@ func (a *attack) leave(c *country) {
 	a.decide("--status %s=leaving", c.code)
 	a.shows(stays.id, stays.endpoint())
 	endLifting()
-	a.nodesFollow() // otherwise the nodes reject the moves
+	a.nodesFollow() // the nodes reject the moves until they follow the new zone
 	a.RunInParallel(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
 
 	a.excuses.begin(excuse{cause: suspended, country: c.code})

@@ -29,7 +29,7 @@ var (
 type mutant struct {
 	name, file string
 	function   string // the first line of the function
-	scenes     string // substring that selects the scenarios that must fail
+	scenes     string // a substring that selects the scenarios which the mutant must fail
 	reason     reason // the expected failure reason
 }
 

@@ -20,10 +20,11 @@ import (
 type strand struct {
 	name       string
 	at         *vault
-	moving     *vault // the destination of its unfinished move
-	finishWith string // an extra flag needed to finish that move
+	moving     *vault // the destination of the strand's unfinished move
+	finishWith string // an extra flag that is needed to finish the move
 	files      map[string]*file
-	sent       map[digest]bool // all uploaded contents, to recognise unacknowledged appends and conflict copies
+	// sent holds every uploaded content. It is used to recognise unacknowledged appends and conflict copies.
+	sent map[digest]bool
 }
 
 // names returns the files that should exist: those whose last write was acknowledged and was not a deletion.

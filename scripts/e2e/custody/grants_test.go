@@ -21,7 +21,7 @@ type grantChain struct {
 	strand      *strand
 	file, nonce string // the company's grant file, and the nonce of its request
 
-	revokeTried bool   // the holder has tried to revoke it
+	revokeTried bool   // the holder has tried to revoke the grant
 	revoked     bool   // a vault has acknowledged the revocation
 	by          *gate  // the gate that committed the revocation, if known
 	at          *vault // the vault at which the grant was revoked

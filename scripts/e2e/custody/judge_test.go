@@ -40,7 +40,7 @@ type digest string
 
 const (
 	absent  digest = "no file"
-	damaged digest = "a damaged file" // the wallet has reported it as damaged
+	damaged digest = "a damaged file" // the wallet has reported the file as damaged
 )
 
 func digestOf(content []byte) digest { return digest(fmt.Sprintf("%x", sha256.Sum256(content))) }
@@ -54,8 +54,8 @@ type write struct {
 	acked        bool // the command has succeeded, or the file was seen with this content
 	inMove       bool // a move of the strand was under way
 	willRollBack bool // the store that received the write will be rolled back
-	lost         bool // the write was rolled back, in a period that the wallet has warned of
-	damaged      bool // the run has damaged its blob
+	lost         bool // the write was rolled back, and the wallet warned about that period
+	damaged      bool // the run has damaged the blob of this write
 }
 
 // file is the write history of one file name, oldest first.
@@ -126,7 +126,7 @@ func (f *file) last() *write {
 func TestHarnessClassifiesLostAndDamagedFiles(t *testing.T) {
 	at := func(second int64) span { return span{time.Unix(second, 0), time.Unix(second+1, 0)} }
 	tests := map[string]struct {
-		last  write // comes after an acknowledged write of "old"
+		last  write // the write that follows an acknowledged write of "old"
 		found digest
 		want  reason
 	}{

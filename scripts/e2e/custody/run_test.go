@@ -86,7 +86,7 @@ func (r *run) report(failed *failure) string {
 // result is the outcome of one command.
 type result struct {
 	out, stderr  string
-	code         int // -1 if it was killed
+	code         int // the exit status; -1 if the command was killed
 	began, ended time.Time
 }
 

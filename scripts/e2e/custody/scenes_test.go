@@ -188,7 +188,7 @@ func (r *run) kill(victim, act string) {
 	s := r.ensureFileAndGrant(pick(r, r.strands))
 	for struck := false; !struck; {
 		var skip atomic.Int32
-		if act == "move" { // a move has a request for each file and each grant, and about seven more
+		if act == "move" { // a move sends one request per file and per grant, plus about seven others
 			skip.Store(r.random.Int32N(int32(len(s.names()) + 9)))
 		}
 

@@ -24,8 +24,8 @@ type vault struct {
 	gates        []*gate
 	blobs        blobs                          // nil if an upstream server stores the files
 	pair         *storagetest.PrimaryAndStandby // nil unless the store is PostgreSQL
-	lost         []span                         // periods of lost writes that the wallet has warned of
-	willRollBack bool                           // the writes that the vault's store accepts now will be rolled back
+	lost         []span                         // the periods in which writes were lost, according to the wallet's warnings
+	willRollBack bool                           // any write that the vault's store accepts now will be rolled back
 
 	serving    atomic.Pointer[gate]
 	breakpoint atomic.Pointer[breakpoint]
@@ -36,7 +36,7 @@ type vault struct {
 type gate struct {
 	name, address string
 	process       *sitetest.Process
-	up            bool // the run has started it, and not stopped it
+	up            bool // the run has started the gate, and has not stopped it since
 }
 
 type company struct{ name, id string }

@@ -85,7 +85,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 			if err := expect("200 ", lookUp()); err != nil {
 				return err
 			}
-			return expect(`200 ok\s*$`, readyz(address)) // shows that the response was not stale
+			return expect(`200 ok\s*$`, readyz(address)) // /readyz would report a stale response
 		},
 		inject: func() { backendDown.Store(true) },
 		health: func() string {

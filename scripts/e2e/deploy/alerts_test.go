@@ -88,7 +88,7 @@ func TestEachAlertHasRunbookSectionAndTestCases(t *testing.T) {
 // The release has one example configuration for each kind of server. prometheus.yaml must have a job for each.
 func TestPrometheusConfigScrapesEveryServer(t *testing.T) {
 	testkit.SkipIfShort(t)
-	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // one for each systemd unit
+	examples, err := filepath.Glob(top + "/scripts/release/examples/*.[ye]*") // each systemd unit has one example
 	check(t, err)
 	if len(examples) != len(ports) {
 		t.Fatalf("the examples are %v: expected one for each of %d servers", examples, len(ports))

@@ -29,7 +29,8 @@ func watchPrograms(t *testing.T) prometheus {
 	dir, host := shortTempDir(t), testkit.RandomLoopbackIP()
 	script, err := filepath.Abs("testdata/programs.sh")
 	check(t, err)
-	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // the test performs no login
+	// This stub is enough, because the test never logs in.
+	oidc := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, `{"issuer": "http://%s"}`, r.Host)
 	}))
 	t.Cleanup(oidc.Close)
@@ -185,10 +186,11 @@ func TestAlertsAndDashboardUseOnlyExportedMetrics(t *testing.T) {
 	for _, metric := range []string{"dcann_build_info", "dcann_disk_free_bytes", "dcann_http_connections", "process_open_fds"} {
 		check(t, p.expectNone(`up{job!="dcann-rehearsal"} unless on (job) `+metric))
 	}
-	until(t, func() error { // some series appear with the first request, and a rate takes two scrapes
+	until(t, func() error { // some series appear only after the first request, and a rate needs two scrapes
 		var errs []error
 		for _, r := range rules {
-			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") { // needs a restore: see TestAuditorMetricShowsEntriesLostInRestore
+			// This metric appears only after a restore. TestAuditorMetricShowsEntriesLostInRestore covers it.
+			if strings.HasPrefix(r.Expr, "dcann_audit_lost_entries ") {
 				continue
 			}
 			errs = append(errs, p.fits(r.Expr, r.Annotations["summary"], gateAPI))

@@ -15,7 +15,7 @@ import (
 
 const (
 	followers           = 100
-	checkpointsPerRound = 20 // enough for five rounds to overflow a node's proof cache
+	checkpointsPerRound = 20 // five such rounds overflow a node's proof cache
 )
 
 // A polledNode holds one binary's polling measurements, with one value per checkpoint.

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	customerChanges = 10 // changes per second; the same number of unrelated writes is added
+	customerChanges = 10 // changes per second; the benchmark adds as many unrelated writes
 	longestTurn     = 20 * time.Second
 )
 
@@ -26,7 +26,7 @@ type tableKeeper struct {
 	table     *distance.CustomerTable
 	resume    func()
 
-	used turnCost // the sum of all its turns
+	used turnCost // the total cost of this keeper's turns
 }
 
 // turnCost is CPU time in seconds.
@@ -146,7 +146,7 @@ func (b *bench) sweepCost(k *tableKeeper) (used float64) {
 
 	for range 2 {
 		log.Println("    sweeping")
-		b.Sleep(refresh) // for the cached answers to expire
+		b.Sleep(refresh) // wait for the cached answers to expire
 		before := b.cpuSeconds(k.resolver, b.country.Nodes[0])
 		b.resolveInBatches(k.resolver, k.customers)
 		used = b.cpuSeconds(k.resolver, b.country.Nodes[0]) - before

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) {
 	// The servers have real deadlines and are mostly idle, so give them CPU priority over other tests on the machine.
-	_ = sitetest.SetNiceness(-20) // fails without root, which each test checks for
+	_ = sitetest.SetNiceness(-20) // this fails without root; each test checks for root itself
 	e2e.Main(m)
 }
 

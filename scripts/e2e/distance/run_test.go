@@ -32,7 +32,7 @@ var (
 // A job is a kind of request that a user sends repeatedly.
 type job struct {
 	name      string
-	perSecond int // rate under load; 0 sends the requests one after another
+	perSecond int // requests per second under load; 0 sends them one after another
 
 	// The "next" function creates the job's next request. A retry reuses the request, and does not call the function again.
 	next func() request

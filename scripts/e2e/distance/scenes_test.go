@@ -83,6 +83,6 @@ func (r *run) admitWitness() {
 	}
 	r.Countries[1].witness.Shutdown()
 	for _, c := range r.Countries {
-		c.NewPeople(1, c.Vault) // waits for a checkpoint without xb's witness
+		c.NewPeople(1, c.Vault) // waits for a checkpoint that xb's witness cannot cosign
 	}
 }

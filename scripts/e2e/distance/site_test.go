@@ -109,7 +109,7 @@ func (s *Site) enter() {
 	w := s.world
 	network := fmt.Sprintf("--net=/proc/%d/fd/%d", os.Getpid(), s.namespace.Fd())
 	s.Site = w.WithCommandPrefix("nsenter", network, "unshare", "--mount", "sh", "-c", `mount --bind hosts /etc/hosts && exec "$@"`, "sh").
-		WithCommandPrefix("nice", "-n", "5"). // the test process forwards all packets, so it needs priority
+		WithCommandPrefix("nice", "-n", "5"). // lower priority than the test process, which forwards all packets
 		WithEnv("SSL_CERT_FILE="+w.Path("tls-cert.pem"), "SSL_CERT_DIR="+w.Path("no-other-authorities"),
 			"DCANN_WALLET="+w.Path(s.name+".wallet"))
 }

@@ -38,8 +38,8 @@ const (
 type Config struct {
 	Link  Link     // the initial link between all sites
 	Seed  uint64   // decides which packets are lost
-	Nodes int      // node count of the first country; the others have one
-	Users []string // the names of the sites besides those of the countries and the board
+	Nodes int      // how many nodes the first country has; every other country has one
+	Users []string // the names of additional sites, besides the countries' and the board's
 }
 
 // A World is a root zone with the countries xa, xb and xc. Each checkpoint needs cosignatures from the witnesses of both other
@@ -80,7 +80,7 @@ func (w *World) close() {
 	w.router.running.Wait()
 
 	if w.T.Failed() {
-		load, _ := os.ReadFile("/proc/loadavg") // on an overloaded machine, the servers miss their deadlines
+		load, _ := os.ReadFile("/proc/loadavg") // log the load, because servers miss their deadlines on a busy machine
 		w.T.Logf("The machine's load: %s", load)
 	}
 }

@@ -103,7 +103,8 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen 
 func (a *attackers) stop() (done attackReport, err error) {
 	defer a.process.Close()
 	_ = a.input.Close() // already closed if the process has ended
-	<-a.process.Done()  // at idle priority, the process may take longer to exit than the Wait method allows
+	// At idle priority, the process may take longer to exit than the Wait method allows. Wait without a timeout first.
+	<-a.process.Done()
 	if a.process.Wait() != 0 {
 		return done, errors.New(a.process.Describe())
 	}

@@ -55,8 +55,8 @@ type party string
 const (
 	witness  party = "witness"
 	auditor  party = "auditor"
-	company  party = "company"  // has resolved the passport before
-	newcomer party = "newcomer" // has never resolved the passport
+	company  party = "company"  // a client that has resolved the passport before
+	newcomer party = "newcomer" // a client that has never resolved the passport
 )
 
 const noQuorum = `expected the quorum "both"`
@@ -112,7 +112,8 @@ var lies = []lie{
 			r.SetStrandAccepted(false)
 			s.honest(r)
 			r.CopyMapFrom(accepted)
-			s.requireQuorum(company, string(witness)) // so that the company can detect the lie only from its stored state
+			// Without the auditor in its quorum, the company can detect the lie only from its stored state.
+			s.requireQuorum(company, string(witness))
 			return r.Seal()
 		},
 		refuses: map[party]string{auditor: "", company: "hides a change", newcomer: noQuorum},

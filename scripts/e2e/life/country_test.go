@@ -48,7 +48,8 @@ type country struct {
 	cosigners   []*cosigner
 	transport   *http.Transport
 
-	filledIndex uint64 // the first node's applied Raft index after the old passports were created
+	// filledIndex is the Raft index that the first node had applied once the old passports were created.
+	filledIndex uint64
 }
 
 // newCountry starts the voters, the witness and the auditor. The replica joins later.

@@ -76,7 +76,7 @@ func (o *operator) disturbCopy() error {
 	if err != nil {
 		return err
 	}
-	if int(sent) > o.allowedInAll() { // the metric includes snapshots for voters that were down too long
+	if int(sent) > o.allowedInAll() { // the metric also counts snapshots sent to voters that were down too long
 		return fmt.Errorf("%s has begun %.0f copies of its state: expected 1 for the join", sender.Name, sent)
 	}
 	o.logf("%s hands the leadership over, in the middle of its copy", sender.Name)

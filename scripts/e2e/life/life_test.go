@@ -25,8 +25,8 @@ func TestMain(m *testing.M) { e2e.Main(m) }
 type schedule struct {
 	scrubEvery  time.Duration
 	eraseWithin time.Duration // must leave time for the join, even on a busy machine
-	copyTime    time.Duration // how long a snapshot takes over the slow link: more than scrubEvery
-	stall       time.Duration // how long the link also stalls during that transfer
+	copyTime    time.Duration // duration of a snapshot transfer over the slow link; longer than scrubEvery
+	stall       time.Duration // how long the link stalls during the snapshot transfer
 	duration    time.Duration // the minimum run time; each job also runs at least once
 }
 
@@ -103,7 +103,7 @@ func playRoutineAndDisaster(t *testing.T) {
 
 	archive.killUpload()
 	lost := archive.loseAll()
-	practice.backUp() // makes the test restore's files the newest in the bucket
+	practice.backUp() // the newest files in the bucket now belong to the test restore
 
 	archive.checkOlderBackup(olderBackup, lost)
 	archive.checkRefusal()

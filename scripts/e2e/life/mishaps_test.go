@@ -86,7 +86,7 @@ func (a *archive) awaitFailedRuns() {
 
 // killUpload adds passports until a backup needs a multipart upload, and then kills a backup while it uploads over a slow link.
 func (a *archive) killUpload() {
-	const rate = 64 << 10 // the first part would take two minutes
+	const rate = 64 << 10 // at this rate, the first part would take two minutes
 
 	n := a.Nodes()[0]
 	a.site.Run("bench fill --registry %s -n %d --conns 1 --ids ids", n.URL(), multipartPassports)
@@ -105,7 +105,8 @@ func (a *archive) killUpload() {
 	thin.rate.Store(0)
 
 	var unfinished []string
-	a.must(a.await(testkit.ConditionAsErrorFunc("the bucket has one unfinished upload", func() bool { // a timer may be uploading too
+	// A scheduled backup may be uploading too, so wait until only one upload is left.
+	a.must(a.await(testkit.ConditionAsErrorFunc("the bucket has one unfinished upload", func() bool {
 		unfinished = a.bucket.unfinishedUploads()
 		return len(unfinished) == 1
 	})))

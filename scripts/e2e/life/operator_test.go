@@ -20,7 +20,8 @@ import (
 type operator struct {
 	*country
 
-	sender atomic.Pointer[fleet.Node] // the voter that is sending the replica's first snapshot; never restarted
+	// sender is the voter that is sending the replica's first snapshot. The operator never restarts that voter.
+	sender atomic.Pointer[fleet.Node]
 
 	inOutage sync.Mutex
 	outages  atomic.Int64 // incremented at the start and end of each outage, so it is odd during an outage

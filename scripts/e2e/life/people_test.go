@@ -28,7 +28,7 @@ type people struct {
 	secrets     *secrets
 
 	mu       sync.Mutex
-	finished []*person      // holders whose story has ended, so their fields are stable
+	finished []*person      // holders whose story has ended; their fields no longer change
 	played   map[string]int // the number of completed stories, by name
 	writes   int
 	slowest  time.Duration // the longest write, including its retries

@@ -28,12 +28,15 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-const wallet = "https://wallet.example/" // never fetched: the test approves its links with the CLI
+// The wallet's URL is never fetched, because the test approves the sign-in links with the CLI.
+const wallet = "https://wallet.example/"
 
 // clients lists an example shop for each OpenID Connect library.
 var clients = []struct {
 	name, program, source, callback string
-	tryStolenCode                   bool // passport-openidconnect uses only a nonce, and Auth.js only PKCE
+	// tryStolenCode is set for libraries that have only one defence: passport-openidconnect uses only a nonce, and Auth.js uses
+	// only PKCE.
+	tryStolenCode bool
 }{
 	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", tryStolenCode: true},
 	{name: "Auth.js", program: "node", source: "shop.mjs", callback: "/auth/callback/dcann", tryStolenCode: true},

@@ -94,7 +94,7 @@ func blockOf(t *testing.T, block *regexp.Regexp, page string) string {
 func (h *hosts) startS3(t *testing.T, page string) (endpoint string) {
 	t.Helper()
 	endpoint = storagetest.StartMinIO(t)
-	t.Setenv("AWS_ENDPOINT_URL_S3", endpoint) // so that no edit to the page can send requests to Amazon
+	t.Setenv("AWS_ENDPOINT_URL_S3", endpoint) // keeps requests away from Amazon, whatever the page says
 
 	saveCredentials := func(command, file string) {
 		h.write(t, file, os.ExpandEnv("[default]\naws_access_key_id = $AWS_ACCESS_KEY_ID\n"+

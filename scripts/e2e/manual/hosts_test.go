@@ -17,7 +17,7 @@ import (
 // hosts simulates the servers n1, n2 and n3 of the first-day guide, each as a directory. Each runs a node of the test country xz,
 // and n1 also runs a gate.
 type hosts struct {
-	dir      string // also the laptop's working directory
+	dir      string // the hosts' directory, which is also the laptop's working directory
 	registry string // the URL of n1
 }
 

@@ -244,7 +244,7 @@ var masks = []struct {
 }{
 	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
 	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
-	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // varies with the number of earlier seals, and so with timing
+	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // a cursor depends on the number of earlier seals, which varies with timing
 	{regexp.MustCompile(`(127(\.[0-9]+){3}|localhost):[0-9]+`), "ADDRESS"},
 }
 

@@ -18,7 +18,7 @@ func TestBrowserWalletWorksInWebKit(t *testing.T) {
 	demo := term.startDemo()
 
 	env := []string{
-		"HOME=" + term.dir, // the browser saves its downloads there
+		"HOME=" + term.dir, // the browser saves its downloads under $HOME
 		"WEBKIT_DRIVER=" + testkit.ToolPath(t, "WebKitWebDriver"),
 		"WEBKIT_DISABLE_COMPOSITING_MODE=1",
 		"NO_AT_BRIDGE=1",

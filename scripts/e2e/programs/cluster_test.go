@@ -30,7 +30,7 @@ type clusterRun struct {
 // runCluster starts the script, and reads each node's URL and process ID from its output.
 func runCluster(t *testing.T, dir string, port int) clusterRun {
 	t.Helper()
-	ignored := []string{"DCANN_HTTP=127.0.0.1:1"} // must not apply to these nodes
+	ignored := []string{"DCANN_HTTP=127.0.0.1:1"} // the script must not pass this setting to its nodes
 	p := proc.Start(t, e2e.Command("", ignored, "bash", "scripts/cluster.sh", "-d", dir, "--base-port", strconv.Itoa(port)))
 	r := clusterRun{p, map[string]string{}, map[string]int{}}
 	e2e.AwaitLog(t, p, `(?m)^Interrupt with`)
@@ -50,7 +50,7 @@ func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 	dir := testkit.SocketDir(t)
 
 	dcann := filepath.Join(dir, "bin", "dcann")
-	e2e.Run(t, "", nil, "go", "build", "-o", dcann, "./cmd/dcann") // so the script's own build has nothing to do
+	e2e.Run(t, "", nil, "go", "build", "-o", dcann, "./cmd/dcann") // build first, so that the script's own build has nothing to do
 
 	// Reserve the two ports of each of the four nodes, as offsets from the base port.
 	port := testkit.FreeBasePort(t, 1, 2, 3, 4, 101, 102, 103, 104)

@@ -62,8 +62,8 @@ func (s series) p99() int64 {
 
 // usage is a server's resource usage during a phase.
 type usage struct {
-	memory          int64   // the peak in MiB, excluding memory-mapped files
-	written, growth float64 // KiB written, and KiB of growth, per commit of the embedded store
+	memory          int64   // peak memory in MiB, excluding memory-mapped files
+	written, growth float64 // KiB per commit of the embedded store
 }
 
 // watch samples the server's resource usage until ctx is done.

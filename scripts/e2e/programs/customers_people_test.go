@@ -32,7 +32,7 @@ import (
 // This file simulates the real (not cloned) customers of BenchmarkCustomers, and the company's application.
 
 const (
-	maxPeople  = 500 // real customers; the others are clones
+	maxPeople  = 500 // maximum number of real customers; the others are clones
 	maxReaders = 100 // real customers whose records the application reads
 )
 

@@ -53,7 +53,7 @@ func (c *crowd) seed(n int) {
 			}
 			s.putRows(clones)
 		}
-		if s.database != "" { // otherwise autovacuum would run during the first phases
+		if s.database != "" { // without this step, autovacuum would run during the first phases
 			c.Must(storagetest.ExecSQL(c.T.Context(), s.database, "vacuum analyze dcann_gate_rows"))
 		}
 		s.start()
@@ -139,7 +139,7 @@ func (t template) clone(r row, i int) row {
 
 	for j := range old {
 		r.key = strings.ReplaceAll(r.key, old[j], cloned[j])
-		r.value = bytes.ReplaceAll(r.value, []byte(old[j]), []byte(cloned[j])) // works on a copy, so the template's row is unchanged
+		r.value = bytes.ReplaceAll(r.value, []byte(old[j]), []byte(cloned[j])) // r is a copy, so the template's row does not change
 	}
 
 	if end := len(r.value) - crc32.Size; end > 0 && bytes.HasSuffix(r.value[:end], []byte(checksumMember)) {

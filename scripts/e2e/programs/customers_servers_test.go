@@ -51,7 +51,7 @@ type crowd struct {
 	template  *person
 	people    []*person
 	revocable chan revocable
-	webhooks  sync.Map // channels by event type and grant: see arrival
+	webhooks  sync.Map // maps an event type and a grant to a channel; see the arrival method
 
 	// Measurements of the gate's startup after a kill.
 	crashStart  time.Duration
@@ -160,7 +160,7 @@ func (s *server) counter(file, name string) int64 {
 
 // fileState describes an embedded store.
 type fileState struct {
-	size    int64 // up to the last page in use; the file itself grows in steps of 16 MiB
+	size    int64 // the size up to the last used page; the file grows in steps of 16 MiB
 	commits int64
 	written int64 // bytes that the process wrote, including to other files and sockets
 }

@@ -25,7 +25,7 @@ type front struct {
 	*httptest.Server
 	failResumes  atomic.Bool // if set, token requests for grants fail
 	hideReceipts atomic.Bool
-	forged       atomic.Pointer[[]grant.Name] // each page of the grant feed reports these as revoked
+	forged       atomic.Pointer[[]grant.Name] // each page of the grant feed reports these grants as revoked
 }
 
 func startFront(t *testing.T, gateAddress string) *front {

@@ -138,7 +138,9 @@ func (s *fixture) testInterception(t *testing.T) {
 
 		tool := filepath.Join(s.dir, "with-"+l.name+".mjs")
 		tests := map[string]string{"company-connections.mjs": "address", "company-proxy.mjs": "proxy"}
-		if l.name == "nock14" { // nock 14 keeps the first attempt's handle, so a request that needs a second address fails
+		// Version 14 of nock keeps the handle of the first connection attempt. A request that needs a second address therefore
+		// fails.
+		if l.name == "nock14" {
 			tests["company-connections.mjs"] = "slow address"
 		}
 		for file, names := range tests {

@@ -19,8 +19,10 @@ import (
 
 // library is a row of the table of JWT libraries in docs/reference/jwt.md.
 type library struct {
-	name           string
-	command        []string // arguments: the name, a JWK Set URL and a token; exits 0 if the token is accepted
+	name string
+	// The command takes the library's name, a JWK Set URL and a token as arguments. It exits with status 0 if it accepts the
+	// token.
+	command        []string
 	acceptsEd25519 bool
 }
 

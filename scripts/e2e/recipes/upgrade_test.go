@@ -32,7 +32,7 @@ func TestDocumentedUpgradeReplacesInstalledLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)
-	older := s.releasedLibraries(t, "df07847e") // 0.18.0, recognisable because it has no status method
+	older := s.releasedLibraries(t, "df07847e") // release 0.18.0, which the test recognises by its missing "status" method
 	release := proc.Output(t, exec.Command("node", "-p", `require("./registry/client/js/package.json").version`))
 	version := "v" + strings.TrimSpace(release)
 	checkout, err := filepath.Abs(".")

@@ -69,7 +69,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	attestor := s.newCompany(address, "--role attestor")
 	s.Run("org update --yes --key shop.pem --use DeliveryOfGoods:TelephoneNumber %s", g.Shop)
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", g.Shop)
-	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
+	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, so the earlier accreditations are proved too
 
 	s.StartServer("login", "demo login --http %s", login)
 	s.StartServer("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
@@ -209,7 +209,7 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 	s.ExpectOutput("Savings", "compare show %s", club)
 	s.StopServer("coalition", syscall.SIGTERM)
 
-	serve("marker") // the file `published` alone must prevent a second table
+	serve("marker") // the marker file "published" must be enough to prevent a second table
 	s.ExpectFailure("a period has only one", "coalition publish --data marker --yes")
 	s.StopServer("coalition", syscall.SIGTERM)
 

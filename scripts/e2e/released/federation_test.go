@@ -112,7 +112,7 @@ func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	for _, path := range cached {
 		resolved[path] = s.DecodeJSONValues(s.AwaitResponseContaining(n.resolver+path, `"stale":true`))
 	}
-	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
+	lines["resolver"] = s.StopServer("resolver", syscall.SIGTERM) // SIGKILL may lose cached responses, by design
 
 	// Start the current resolver and cosigners, and compare their responses.
 	s.Program = s.current

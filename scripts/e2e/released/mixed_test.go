@@ -62,7 +62,8 @@ func (c *mixedCluster) lead(n int) {
 // A leader loses quorum while a follower of the other release is forwarding a write.
 func TestOutcomeIsUnknownIfMixedClusterLosesQuorum(t *testing.T) {
 	testkit.SkipIfShort(t)
-	const flags = "--min-free 32MiB --election-timeout 2500ms" // the leader must remain leader long enough to propose after losing quorum
+	// After it loses quorum, the leader must stay in office long enough to propose the write.
+	const flags = "--min-free 32MiB --election-timeout 2500ms"
 	c := newMixedCluster(t, flags)
 
 	for _, leader := range bothLeaders {

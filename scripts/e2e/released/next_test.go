@@ -114,7 +114,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	s := newSite(t)
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
-		s.StartNode(node) // a new single-release cluster starts at that release's cluster version
+		s.StartNode(node) // a new cluster whose nodes run one release starts at that release's cluster version
 	}
 
 	s.AwaitHealthy(urls)
@@ -133,7 +133,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	tests := []string{
 		fmt.Sprintf("record.Motto: not available yet, as this registry is at cluster version %d and the feature needs version %d",
 			state.MaxClusterVersion, state.MaxClusterVersion+1),
-		"record.Motto",   // n2 forwards it to n1
+		"record.Motto",   // n2 forwards the operation to n1
 		"unknown member", // n3 cannot parse it
 	}
 

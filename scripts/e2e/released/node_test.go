@@ -68,7 +68,7 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 		s.StartNode(node)
 		s.AwaitHealthy(urls)
 		w.awaitMoreWrites()
-		if i == 0 { // make the upgraded node the leader of the old ones
+		if i == 0 { // make the upgraded node the leader, while the others still run the old release
 			s.RetryUntilOK(func() error { return s.TryMakeLeader("n1") })
 			w.awaitMoreWrites()
 		}

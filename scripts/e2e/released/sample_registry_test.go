@@ -138,7 +138,8 @@ func openRegistry(s *site) {
 	s.Run("restore --config xa/n1/node.yaml %s", backup)
 	s.resumeNode("xa")
 	s.ExpectJSONSuperset("after the restore:", answers, s.lookupResponses(url, r))
-	s.Env = append(s.Env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0") // the first wallet has seen writes that the backup lacks
+	// Use a new wallet, because the first one has seen writes that the backup lacks.
+	s.Env = append(s.Env, "DCANN_WALLET=after-restore", "DCANN_PROOF_WAIT=0")
 	s.expectRegistryWorks(r)
 
 	if s.releaseAtLeast("f70fe3c") {
@@ -166,7 +167,8 @@ func (s *site) openWallets() {
 		s.Run("sign --yes --key sealed.pem --out signed.txt change.json")
 		s.Run("submit signed.txt")
 		frank := s.text("frank")
-		s.ExpectOutput(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank) // needs the stored state to see a change
+		// The command can see the change only if it reads the stored state.
+		s.ExpectOutput(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank)
 		s.Run("wallet import --wallet imported wallet.age")
 		s.ExpectOutput(s.text("erin"), "passport show --wallet imported")
 		s.Run("passport check --wallet imported")

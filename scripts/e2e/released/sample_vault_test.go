@@ -68,7 +68,7 @@ func openVault(s *site) {
 	}
 
 	s.expectRecordedOutput("receipts")
-	s.expectRecordedOutput("grant list --all", "status") // status is ignored, since grants expire
+	s.expectRecordedOutput("grant list --all", "status") // ignore "status", because grants expire
 	expectServing()
 	if s.releaseAtLeast("6aaaf98") {
 		s.openBenefits()
@@ -135,7 +135,7 @@ func (s *site) storeBenefits() {
 	club := s.Run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
 		"--use NonCommercialResearch:AgeRange+FinancialStatus", sitetest.ReplaceIPWithLocalhost(coalition))
 	s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
-	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, which also covers the earlier accreditations
+	s.Run("wallet init --wallet bob --sheet bob.txt") // waits for a proof, so the earlier accreditations are proved too
 	s.notes.Texts["attestor"] = company
 	s.notes.Texts["attestor address"] = attestor
 	s.notes.Texts["coalition address"] = coalition
@@ -176,7 +176,7 @@ func (s *site) openBenefits() {
 		s.Run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
 	}
 
-	s.Run("wallet init --wallet carol --sheet carol.txt") // waits for a proof, which also covers the earlier accreditations
+	s.Run("wallet init --wallet carol --sheet carol.txt") // waits for a proof, so the earlier accreditations are proved too
 	for _, name := range []string{"login", "attestor", "coalition"} {
 		s.resume(name)
 	}

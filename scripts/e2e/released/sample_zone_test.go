@@ -32,7 +32,8 @@ func storeZone(s *site) {
 	for _, name := range cosigners {
 		s.notes.Texts[name+" cosigned"] = s.AwaitResponseContaining(n.cosigners[name], "cosigned up to size")
 	}
-	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM) // not SIGKILL, which by design may lose cached responses
+	// Use SIGTERM, because SIGKILL may lose cached responses by design.
+	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM)
 }
 
 // openZone renews the stored zone with the new addresses. The cosigners start while the registries are down. The log sizes that
@@ -71,5 +72,6 @@ func openZone(s *site) {
 	s.AwaitResponseContaining(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	s.ExpectOutput(head, "resolve %s", bob)
 	s.expectHistoriesVerify("xa")
-	s.AwaitResponseContaining(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases did not cache this member
+	// Early releases did not cache "accreditedUses".
+	s.AwaitResponseContaining(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`)
 }

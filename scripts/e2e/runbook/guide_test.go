@@ -15,7 +15,7 @@ import (
 type guide struct {
 	*workspace
 	title string
-	left  []string // the commands that were not run yet
+	left  []string // the commands that have not been run yet
 }
 
 // section returns the commands of the manual's section with the given title.

@@ -202,7 +202,7 @@ func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	s.AwaitResponseContaining(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)
 
 	for i := range w.rounds {
-		want := w.rounds[i].Load() + 2 // the first success may have started before this call
+		want := w.rounds[i].Load() + 2 // wait for two successes, because the first lookup may predate this call
 		s.RetryUntilOK(testkit.ConditionAsErrorFunc("the watch goes on", func() bool { return w.rounds[i].Load() >= want }))
 	}
 }
@@ -210,7 +210,7 @@ func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 // lookupWatch runs three loops. Two look up the customer, at the resolver and at n2. The third reads a file through the gate as
 // the company.
 type lookupWatch struct {
-	strict atomic.Bool     // set while the registry has a leader, so every lookup must succeed
+	strict atomic.Bool     // set while the registry has a leader; every lookup must then succeed
 	rounds [3]atomic.Int64 // the number of successes in each loop
 	stop   func()
 }

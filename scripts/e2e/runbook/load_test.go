@@ -32,7 +32,7 @@ func newCreateOp() (op *registry.Operation, key jws.PrivateKey, err error) {
 // writer creates passports throughout a procedure, like a client that retries.
 type writer struct {
 	t    *testing.T
-	stop context.CancelFunc // lets the write in flight finish
+	stop context.CancelFunc // stops the writer once the write in flight has finished
 	done chan struct{}
 
 	mu  sync.Mutex

@@ -34,7 +34,7 @@ func TestReplacingNodeCausesNoWarning(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)
-	s.Env = append(s.Env, "DCANN_ELECTION_TIMEOUT=2s") // the machine may be busy
+	s.Env = append(s.Env, "DCANN_ELECTION_TIMEOUT=2s") // a long timeout, because the machine may be busy
 	urls := s.InitCluster("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
 		s.StartNode(node)

@@ -155,7 +155,7 @@ func TestWipedFirstNodeDoesNotBootstrapAgain(t *testing.T) {
 	d.loseDisk("n0")
 
 	g := d.section("Replacing a dead disk").with("n2", "n0")
-	g.next("--without n0") // skipped: no node is running that could respond
+	g.next("--without n0") // skip this command, because no running node could respond to it
 	g.all()
 	d.awaitUnready("founds no second registry", "n0")
 	d.start("n1", "n2")

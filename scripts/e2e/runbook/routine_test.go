@@ -183,7 +183,8 @@ func procedureRollingRestart(t *testing.T) {
 		if r.Code == 0 || d.servers["n1"].process() != before {
 			t.Fatalf("n1 was restarted while n3 was down:\n%s", r.Stdout)
 		}
-		return strings.Contains(r.Stdout, "do not stop n1 now") // during an election, the command refuses for another reason
+		// During an election, the command refuses for another reason, so retry until it gives this one.
+		return strings.Contains(r.Stdout, "do not stop n1 now")
 	})
 	d.start("n3")
 	d.awaitHealthy("n1", 3)

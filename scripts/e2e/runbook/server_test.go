@@ -23,8 +23,9 @@ import (
 type server struct {
 	workspace *workspace
 	name      string
-	dir       string        // holds etc, lib and backups: the server's /etc/dcann, /var/lib and /var/backups
-	notified  chan struct{} // signalled when the node tells systemd that it is ready
+	// dir holds the subdirectories etc, lib and backups. They stand for the server's /etc/dcann, /var/lib and /var/backups.
+	dir      string
+	notified chan struct{} // signalled when the node tells systemd that it is ready
 
 	mu      sync.Mutex
 	node    *proc.Process   // the latest process; nil before the first start
@@ -162,7 +163,8 @@ func (s *server) start(ctx context.Context, block bool) error {
 	cmd := s.workspace.command("ssh", "root@"+s.name+domain,
 		"cd / && exec setpriv --reuid dcann --regid dcann --clear-groups dcann serve"+config)
 	cmd.Env = append(cmd.Env, "STATE_DIRECTORY=/var/lib/dcann-founded", "NOTIFY_SOCKET="+s.notifySocket())
-	cmd.Env = append(cmd.Env, "DCANN_CREATIONS_PER_HOUR=1000000") // all writes come from the proxy's address
+	// Raise the per-address limit, because all writes come from the proxy's address.
+	cmd.Env = append(cmd.Env, "DCANN_CREATIONS_PER_HOUR=1000000")
 	node, err := proc.Launch(cmd)
 	if err != nil {
 		return err

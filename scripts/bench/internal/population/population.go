@@ -28,7 +28,7 @@ type Population struct {
 	Seed     [32]byte
 	Size     int // the passports have the numbers 0 to Size-1
 
-	keys []key // shared by all passports; there are enough keys that compression saves no space
+	keys []key // all passports share these keys, which are too many for compression to save space
 }
 
 type key struct {

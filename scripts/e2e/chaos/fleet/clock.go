@@ -20,7 +20,7 @@ func (n *Node) clockFile() string { return n.fleet.site.Path(n.Name + ".clock") 
 func (n *Node) SetClockOffset(offset time.Duration) error {
 	next := n.clockFile() + ".new"
 	err := os.WriteFile(next, fmt.Appendf(nil, "%.3f\n", offset.Seconds()), 0o600)
-	return errors.Join(err, os.Rename(next, n.clockFile())) // so the node never reads half a file
+	return errors.Join(err, os.Rename(next, n.clockFile())) // rename, so that the node never reads half a file
 }
 
 // builtForChaos reports whether the dcann binary was built with the chaos tag, which enables clock faults.

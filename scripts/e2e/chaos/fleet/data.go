@@ -76,13 +76,14 @@ const UsageExitCode = 2
 
 // ExitResult is the result of a process that was started on the wrong data.
 type ExitResult struct {
-	Code   int // the exit status; -1 if it had to be killed
+	Code   int // the exit status; -1 if the process had to be killed
 	Stderr string
 }
 
 // LastError returns the error message that the process printed as it exited. It is empty if the process had to be killed.
 func (e ExitResult) LastError() string {
-	i := max(strings.LastIndex(e.Stderr, "dcann: "), strings.LastIndex(e.Stderr, `"msg":"exiting"`)) // text or JSON log format
+	// The log may be in text or JSON format.
+	i := max(strings.LastIndex(e.Stderr, "dcann: "), strings.LastIndex(e.Stderr, `"msg":"exiting"`))
 	if e.Code < 0 || i < 0 {
 		return ""
 	}
@@ -157,7 +158,8 @@ func (n *Node) runOnce(ctx context.Context, host int, env ...string) (ExitResult
 	defer log.Close()
 	cmd := n.command(host, env...)
 	r, err := proc.Exec(ctx, cmd)
-	if cmd.ProcessState == nil { // the process never started. After a start, an error would only mean that ctx is done
+	// Only a failure to start is reported. Once the process has started, an error would only mean that ctx is done.
+	if cmd.ProcessState == nil {
 		return ExitResult{}, fmt.Errorf("start %s on other data: %w", n.Name, err)
 	}
 	_, err = log.WriteString(r.Stdout + r.Stderr)

@@ -114,7 +114,8 @@ func (d *disk) freeze() error {
 		return nil
 	}
 
-	cancel, err := proc.RunCommandAtExit("fsfreeze", "--unfreeze", d.mount) // a process blocked on a frozen disk survives SIGKILL
+	// Thaw the disk at exit, because even SIGKILL cannot end a process that is blocked on a frozen disk.
+	cancel, err := proc.RunCommandAtExit("fsfreeze", "--unfreeze", d.mount)
 	if err != nil {
 		return err
 	}
@@ -209,7 +210,7 @@ func (d *disk) free() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(dir.Sync(), dir.Close()) // otherwise a power cut brings the ballast back
+	return errors.Join(dir.Sync(), dir.Close()) // without the sync, a power cut would bring the ballast file back
 }
 
 // FillDisk allocates disk space until only the given number of bytes is free. UnfillDisk releases the space.

@@ -26,13 +26,13 @@ const spareHost = VoterCount + 1
 
 // Config describes the environment in which the nodes run.
 type Config struct {
-	Namespaces bool         // a network namespace for each node: needs root
-	Disks      bool         // a file system for each node: needs root
+	Namespaces bool         // give each node its own network namespace; needs root
+	Disks      bool         // give each node its own file system; needs root
 	Env        []string     // extra environment variables for all nodes
 	Log        *slog.Logger // logs unexpected node exits; may be nil
 
 	Init        []string // extra arguments for "dcann cluster init"
-	MemoryBytes int64    // memory limit per node, or 0 for none: needs root
+	MemoryBytes int64    // memory limit per node; 0 means none, and a limit needs root
 }
 
 // Fleet is the nodes and the network between them. Its methods are safe for concurrent use.

@@ -37,7 +37,7 @@ func (n *Node) pipeLog() (*os.File, error) {
 		defer file.Close()
 		defer r.Close()
 		for err := os.ErrDeadlineExceeded; errors.Is(err, os.ErrDeadlineExceeded); {
-			n.reading.Lock() // released every 20 ms, so that StallServerLog can acquire it
+			n.reading.Lock() // the lock is released every 20 ms, so that StallServerLog can acquire it
 			_ = r.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
 			_, err = io.Copy(file, r)
 			n.reading.Unlock()

@@ -21,21 +21,22 @@ import (
 type Node struct {
 	fleet   *Fleet
 	number  int
-	dir     string         // its disk's mount point, or a plain directory if disk is nil
+	dir     string         // the mount point of the node's disk, or a plain directory if disk is nil
 	disk    *disk          // nil without Config.Disks
 	site    *sitetest.Site // the fleet's site, plus this node's settings and memory limit
 	Name    string
-	Address string // where other nodes reach it
+	Address string // the address at which other nodes reach this node
 	HTTP    string // where clients reach it
 	Replica bool
-	Env     []string // settings of this node alone; set them before Start
+	Env     []string // environment variables for this node only; set them before Start
 
-	disks   sync.Mutex // held while whileStopped works on the data
-	reading sync.Mutex // held while the server log is copied, and by StallServerLog; lock before mu
+	disks sync.Mutex // held while whileStopped works on the data
+	// The reading lock is held while the server log is copied. StallServerLog holds it too. Acquire it before mu.
+	reading sync.Mutex
 
 	mu      sync.Mutex
 	wanted  bool          // whether to restart the node when it exits
-	held    int           // number of running whileStopped calls; a start is deferred until they end
+	held    int           // how many whileStopped calls are running; the node does not start until they end
 	process *proc.Process // nil while none runs
 	log     *os.File      // the pipe that the process writes its log to
 	gone    chan struct{} // closed once the process has exited and n.process is nil
@@ -279,7 +280,7 @@ func (n *Node) IsExitBlockedOnDisk() bool {
 		if err != nil { // the thread has just ended
 			continue
 		}
-		_, after, _ := bytes.Cut(text, []byte(") ")) // no thread name contains ") "
+		_, after, _ := bytes.Cut(text, []byte(") ")) // this assumes that no thread name contains ") "
 		if len(after) == 0 || !bytes.ContainsRune([]byte("ZXD"), rune(after[0])) {
 			return false
 		}

@@ -47,7 +47,7 @@ func (loopback) Mend(int, int) error { return errors.New("loopback: nothing to m
 
 // namespaces gives each node a network namespace. All are on one bridge, and so are the clients.
 type namespaces struct {
-	prefix string // prefix of every name; short, since an interface name has at most 15 characters
+	prefix string // prefix of every name; kept short, because interface names are limited to 15 characters
 	subnet string // the first three bytes of all addresses
 	nodes  int
 }

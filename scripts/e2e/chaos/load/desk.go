@@ -40,13 +40,13 @@ type file struct {
 	exists bool
 	head   registry.OpID
 	seq    uint64
-	sent   []*registry.Operation // every operation that was submitted, the create first
+	sent   []*registry.Operation // every submitted operation, beginning with the one that created the passport
 }
 
 // desk is a small group of clients that compete for one passport at a time.
 type desk struct {
 	load   *Workload
-	first  int           // number of its first client; the probes are numbered after the clients
+	first  int           // the number of the desk's first client; the probes get the numbers after the clients
 	probes chan struct{} // semaphore: one element for each probe in flight
 
 	mu      sync.Mutex

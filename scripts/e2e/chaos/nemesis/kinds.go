@@ -8,9 +8,9 @@ import (
 const (
 	KillLeader         Kind = "kill leader"       // SIGKILL
 	KillFollower       Kind = "kill follower"     // SIGKILL
-	StopLeader         Kind = "freeze leader"     // SIGSTOP for longer than an election, then SIGCONT
-	StopFollower       Kind = "freeze follower"   // SIGSTOP, then SIGCONT, for a follower or the replica
-	PowerCut           Kind = "power cut"         // SIGKILL, and the disk loses what was not synced
+	StopLeader         Kind = "freeze leader"     // the leader gets SIGSTOP, and SIGCONT after more time than an election takes
+	StopFollower       Kind = "freeze follower"   // a follower or the replica gets SIGSTOP, then SIGCONT
+	PowerCut           Kind = "power cut"         // the process gets SIGKILL, and its disk loses all unsynced data
 	RestartAll         Kind = "restart all"       // all nodes go down at once, by SIGKILL or a power cut
 	Partition          Kind = "partition"         // a voter, usually the leader, is cut off from all other nodes
 	OneWayLoss         Kind = "one-way loss"      // messages between some nodes are lost in one direction only
@@ -20,18 +20,18 @@ const (
 	CopiedData         Kind = "copied data"       // a node is started on a copy of another node's data
 	SwappedData        Kind = "swapped data"      // two nodes are started on each other's data
 	RolledBack         Kind = "rolled back"       // a voter is started on an older copy of its own data
-	ClonedNode         Kind = "cloned node"       // a clone of a node runs beside it, under the same name
+	ClonedNode         Kind = "cloned node"       // a clone runs beside the original node, under the same name
 	WrongClock         Kind = "wrong clock"       // a voter's clock is wrong for a while, by seconds to years
 	StalledLog         Kind = "stalled log"       // a voter's server log is not read, so its pipe is full
 	RemoveAndRejoin    Kind = "membership"        // a member is removed, loses all its data, and joins again
-	HalfOpen           Kind = "half-open clients" // many connections to both ports of a node send nothing
+	HalfOpen           Kind = "half-open clients" // many clients connect to both ports of a node and send nothing
 	TransferLeadership Kind = "transfer"          // leadership is transferred to another voter
 )
 
 // The lanes run concurrently. Their pauses are chosen so that all kinds of fault are about equally frequent.
 var lanes = []struct {
 	name        string
-	least, most int // pause between two faults, in milliseconds
+	least, most int // bounds of the pause between two faults, in milliseconds
 	faults      []fault
 }{
 	{"processes", 0, 100, []fault{

@@ -45,7 +45,7 @@ type Nemesis struct {
 // fault was not fully injected. Any other error is a defect of the harness.
 type fault struct {
 	kind   Kind
-	needs  func(*fleet.Fleet) bool // reports whether the fleet supports the fault; nil means always
+	needs  func(*fleet.Fleet) bool // reports whether the fleet supports the fault; if nil, every fleet does
 	strike func(context.Context, *lane) error
 }
 
