@@ -32,7 +32,8 @@ func newAdminToken(data string) (string, error) {
 // rebinding), so the Host header must name a loopback address.
 func (n *Node) adminAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		r.Header.Set("Accept", r.Header.Get("Accept")+","+wire.TypeProblem) // always reject with a problem document
+		// Make sure that every rejection is sent as a problem document.
+		r.Header.Set("Accept", r.Header.Get("Accept")+","+wire.TypeProblem)
 
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		overTCP := n.adminToken != "" // a unix socket has no token

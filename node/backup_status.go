@@ -45,7 +45,9 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	switch {
 	case len(silent) > 0: // these members are down, or run a release that does not report backups
 		o.Notes = append(o.Notes, finding+", but these members have not reported theirs: "+strings.Join(silent, ", "))
-	case o.LastBackup == nil: // only a note: a member may not know of an existing backup, for example after losing its disk
+	// This is only a note, because a backup may exist that the members do not know about, for example after one of them lost its
+	// disk.
+	case o.LastBackup == nil:
 		o.Notes = append(o.Notes, finding+": take one with dcann backup, and check that the backup timers run")
 	default:
 		o.Warnings = append(o.Warnings, finding+`: see "Backups have stopped" in docs/runbook.md`)

@@ -75,7 +75,8 @@ func openLogSigner(c Config) (*logsigner.Signer, error) {
 	}
 
 	if err == nil {
-		_, err = proof.VerifierKey(n.Host, n.Key.Public()) // only checks that host and key are usable
+		// This call only checks that the host and the key are usable.
+		_, err = proof.VerifierKey(n.Host, n.Key.Public())
 	}
 	if err != nil {
 		return nil, invalid("checkpoint-key: %v", err)

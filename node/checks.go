@@ -89,7 +89,8 @@ func (n *Node) registryChecks(s *session) readiness.List {
 	zone := zonewatch.ReadinessChecks(n.zone.follower(), time.Now())
 	zone[0].OwnAlert = true
 	trust, _ := n.witnessesOf(n.Country())
-	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil // a root zone that could not be fetched might list witnesses
+	// Do not warn if the root zone has problems. A zone that could not be fetched might list witnesses.
+	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil
 
 	return append(zone,
 		readiness.Warn.Check("objection", objections...).WithoutWarningMetric(),

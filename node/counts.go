@@ -35,9 +35,10 @@ func countMetrics(out metric.SampleWriter, counts state.RecordCounts) {
 }
 
 const (
-	countEvery      = time.Second      // poll interval while the counts are up to date
-	countRetry      = 20 * time.Second // delay after an error
-	countPauseRatio = 9                // pause time per unit of work time, so that counting runs a tenth of the time
+	countEvery = time.Second      // poll interval while the counts are up to date
+	countRetry = 20 * time.Second // delay after an error
+	// countPauseRatio is how much longer the counting pauses than it works. With 9, it runs a tenth of the time.
+	countPauseRatio = 9
 )
 
 // updateCounts keeps the counts of records up to date until ctx is done.

@@ -65,7 +65,7 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 				return err
 			}
 			seen++
-			if first { // as an older version might have left it
+			if first { // set the modes that an older version might have left
 				if d.IsDir() {
 					return os.Chmod(path, 0o755)
 				}
@@ -165,7 +165,7 @@ func TestWorldReadableAccreditationKeyIsRefused(t *testing.T) {
 	}
 
 	path := filepath.Join(dir, AccreditationKeyFile)
-	if err := os.Chmod(path, 0o660); err != nil { // as Kubernetes sets it on a volume with fsGroup
+	if err := os.Chmod(path, 0o660); err != nil { // Kubernetes sets this mode on a volume with fsGroup
 		t.Fatal(err)
 	}
 	if _, err := devKey(dir); err != nil {

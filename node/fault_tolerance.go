@@ -71,9 +71,10 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 
 // serverGroup is a set of redundant servers, such as the voters. Clients need enough of them to work.
 type serverGroup struct {
-	needed   string                                               // for messages: what clients need of the group
-	failing  string                                               // for messages: describes a server that does not work
-	together string                                               // message for when all servers work but share one machine; may be empty
+	needed  string // for messages: what clients need from the group
+	failing string // for messages: describes a server that does not work
+	// together is the message to show if all servers work but share one machine. It may be empty.
+	together string
 	hosts    map[string]string                                    // server name -> host
 	works    func(ctx context.Context, name string) (bool, error) // the error may be nil if the status output shows the fault
 	enough   func(working map[string]bool) bool                   // whether these servers suffice

@@ -36,7 +36,7 @@ func (n *Node) maintain(ctx context.Context) {
 			n.reloadPeerCertificate(&reloads)
 			peerWarnings = n.logPeerWarnings(peerWarnings)
 		case <-n.reload:
-			reloads = httpservice.CertReloadLogger{} // after an explicit reload, a persistent error is logged again
+			reloads = httpservice.CertReloadLogger{} // reset the logger, so that it logs a persistent error again
 			n.reloadPeerCertificate(&reloads)
 		case <-memory:
 			n.withSession(n.checkMemory)

@@ -16,7 +16,7 @@ import (
 
 // memoryBudgets holds the limits that a node reduces when memory is short. All are in bytes, except the number of connections.
 type memoryBudgets struct {
-	blockCache  int64 // Pebble counts its memtables against this
+	blockCache  int64 // Pebble counts its memtables against this limit
 	memTable    int64
 	answerCache int64
 	requests    int64
@@ -61,7 +61,9 @@ func (c Config) memoryBudgets() memoryBudgets {
 // hasEnoughMemory reports whether MemoryLimit suffices for a state whose Merkle map takes mapBytes of memory.
 func (c Config) hasEnoughMemory(mapBytes int64) bool {
 	b := c.memoryBudgets()
-	requests := b.requests * 3 / 4 // the last quarter is only for short requests, which use little of what they reserve
+	// Leave out the last quarter of the budget. Only short requests may use it, and they need little of the memory that they
+	// reserve.
+	requests := b.requests * 3 / 4
 	return b.blockCache+b.answerCache+requests+baseMemory+mapCopies*mapBytes <= c.MemoryLimit
 }
 

@@ -48,7 +48,8 @@ func (c Config) cluster(links peerrpc.Network) cluster.Config {
 		k.Replica = c.Replica
 		k.Net = links
 		if links == nil {
-			k.Net = (*mesh)(nil) // a non-nil interface marks the node as clustered; its methods are never called
+			// A non-nil interface value marks the node as clustered. The methods of this nil pointer are never called.
+			k.Net = (*mesh)(nil)
 		}
 	}
 
@@ -60,10 +61,10 @@ func (c Config) cluster(links peerrpc.Network) cluster.Config {
 
 // Limits of calls between nodes.
 const (
-	raftTimeout  = 5 * time.Second  // per Raft message; for a snapshot, per 256 KiB
+	raftTimeout  = 5 * time.Second  // the timeout for each Raft message, and for each 256 KiB of a snapshot
 	maxNodeConns = 1024             // limit on accepted connections, separately for Raft and for calls
 	raftPool     = 3                // idle Raft connections kept for each peer
-	callTimeout  = 30 * time.Second // for reading the body of a call
+	callTimeout  = 30 * time.Second // the timeout for reading the body of a call
 
 	callHeaderTimeout  = 10 * time.Second
 	callIdleTimeout    = 2 * time.Minute
@@ -162,7 +163,8 @@ func serveCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Handler) {
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(callTimeout))
 	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peerrpc.MaxMessageSize))
-	_ = control.SetReadDeadline(time.Time{}) // otherwise the deadline would cut off a slow response
+	// Clear the deadline, or it would cut off a slow response.
+	_ = control.SetReadDeadline(time.Time{})
 	if err != nil {
 		http.Error(w, "the request could not be read", http.StatusBadRequest)
 		return
@@ -296,7 +298,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 func (c *acceptedConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 && !c.layer.accepts(c.from) {
-		return 0, io.EOF // Raft closes the connection, and logs nothing
+		return 0, io.EOF // on EOF, Raft closes the connection without logging anything
 	}
 	return n, err
 }

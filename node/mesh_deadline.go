@@ -15,7 +15,8 @@ const (
 	chunkBytes = 32 << 10 // each chunk of this size renews the write deadline
 
 	maxWriteTimeout = peerrpc.SnapshotStallTimeout // for one chunk
-	maxReplyTimeout = 5 * time.Minute              // long, because the receiver of a snapshot syncs it before it replies
+	// maxReplyTimeout is long because a node syncs a received snapshot to disk before it replies.
+	maxReplyTimeout = 5 * time.Minute
 
 	// Each chunk adds chunkTransit to the wait for the reply, because written bytes may still be in the buffers of a slow link.
 	chunkTransit = 2 * time.Second
@@ -30,8 +31,9 @@ const (
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {
 	net.Conn
-	timeout time.Duration // the duration that the last SetDeadline call allowed; if 0, Write renews no deadline
-	written int64         // bytes written since the last SetDeadline
+	// timeout is the duration that the last SetDeadline call allowed. If it is 0, Write does not renew the deadline.
+	timeout time.Duration
+	written int64 // bytes written since the last SetDeadline
 }
 
 // SetDeadline sets the deadline to t, and uses the time left until t as the timeout for each chunk.

@@ -45,7 +45,8 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 		t.Fatal(err)
 	}
 	res.Body.Close()
-	n.current.Load().metrics.MustRegister(zonewatch.Metrics(new(federation.Follower))) // added by hand: the node has no zone
+	// Register the zone's metrics by hand, because this node has no zone.
+	n.current.Load().metrics.MustRegister(zonewatch.Metrics(new(federation.Follower)))
 	families, err := n.current.Load().metrics.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -210,7 +211,8 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 		}
 		for _, m := range metrics {
 			label := m[1] + " " + m[2] + " " + m[3]
-			if !have[m[1]] || m[2] != "" && m[2] != "status" && !have[label] { // a status label appears only once that status is sent
+			// Do not check status labels, because each one appears only after the node has sent that status.
+			if !have[m[1]] || m[2] != "" && m[2] != "status" && !have[label] {
 				t.Errorf("%s: a node has no metric %s", cells[0], m[0])
 			}
 		}

@@ -48,16 +48,17 @@ type Node struct {
 	current   atomic.Pointer[session] // nil between sessions
 	waiting   atomic.Pointer[error]   // what the startup is waiting for, while there is no session
 
-	ca *pemfile.WatchedFile[*tls.Config] // for outgoing connections; reloaded when Config.CA changes
+	// ca holds the TLS configuration for outgoing connections. It is reloaded when the file in Config.CA changes.
+	ca *pemfile.WatchedFile[*tls.Config]
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
-	installed    atomic.Uint64             // snapshots installed; each one started a new session
+	installed    atomic.Uint64             // the number of snapshots installed; each one started a new session
 
 	badSignatures atomic.Uint64 // committed commands whose signature did not verify
 
 	foundingRequests atomic.Int32 // number of "dcann cluster found" calls in progress
 	markerMissing    atomic.Bool  // the founding marker file could not be written
-	hasOldData       atomic.Bool  // data set aside by a reset has not been deleted yet
+	hasOldData       atomic.Bool  // true until the data that a reset has set aside is deleted
 
 	manualFounding bool // set by Config.RequiresManualBootstrap or by Parts.CheckFounding
 
@@ -124,7 +125,8 @@ func (c Config) complete() (Config, error) {
 	}
 	c.Data = data
 	c = c.withDefaults()
-	return c, c.Validate() // validate again: the default admin socket's path may be too long
+	// Validate again, because the default path of the admin socket may be too long.
+	return c, c.Validate()
 }
 
 // open opens the parts of n. After an error, Close closes the parts that are open.
@@ -168,7 +170,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.manualFounding {
-		return nil // Run calls openSession, which may wait for "dcann cluster found": only Run serves that request
+		// Leave openSession to Run. openSession may wait for "dcann cluster found", and only Run serves that request.
+		return nil
 	}
 	return n.openSession(ctx)
 }
@@ -254,7 +257,7 @@ func (n *Node) Close() error {
 	n.closeOnce.Do(func() {
 		var errs []error
 		if n.admin != nil {
-			_ = n.admin.Close() // Run may have closed it
+			_ = n.admin.Close() // Run may already have closed the admin socket
 		}
 		if s := n.current.Swap(nil); s != nil {
 			errs = append(errs, s.close())
@@ -318,7 +321,8 @@ func (n *Node) Run(parent context.Context) error {
 	if s := n.current.Load(); s != nil {
 		s.api.Close()
 	}
-	work.Wait() // no handler uses the session after this, so the session can be closed
+	// After this wait, no handler uses the session, so it can be closed.
+	work.Wait()
 	return failure
 }
 

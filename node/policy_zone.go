@@ -69,7 +69,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	// This node's copy of the zone may be out of date, so fetch the zone and check once more.
 	ctx, cancel := context.WithTimeout(ctx, policyRefresh)
 	defer cancel()
-	_ = n.zone.Refresh(ctx) // the periodic refresh logs a failure
+	_ = n.zone.Refresh(ctx) // ignore errors, because the periodic refresh logs them
 	return check()
 }
 

@@ -58,7 +58,8 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
-		settings["erase-within"] += " (with scrub-every alone)" // scrub-every alone causes more frequent table rewrites
+		// Without erase-within, scrub-every causes more frequent table rewrites.
+		settings["erase-within"] += " (with scrub-every alone)"
 	}
 	if n.logSigner != nil {
 		settings["checkpoint-key"] = string(n.logSigner.Key.Public().Multikey())
@@ -185,7 +186,7 @@ func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string
 
 // addDifferences reports each setting in which the voters differ, with their values.
 func addDifferences(o *wire.Overview, profiles map[string]peerrpc.NodeProfile) {
-	voters := map[string]map[string][]string{} // voters' names, by setting and value
+	voters := map[string]map[string][]string{} // the voters' names, keyed by setting and then by value
 	for _, member := range o.Nodes {
 		if !member.Voter {
 			continue

@@ -49,7 +49,8 @@ func ResetData(config Config) (oldDataDir string, err error) {
 		return "", err
 	}
 	if _, err := os.Stat(config.Data); errors.Is(err, fs.ErrNotExist) {
-		return "", nil // do not create the directory: if root created it, the node could not write to it
+		// Do not create the directory. If root created it, the node could not write to it.
+		return "", nil
 	}
 
 	// Do not call lockOffline, which requires free space: a full disk is one reason to empty a node.
@@ -86,7 +87,8 @@ func resetLocked(config Config) (oldData string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("the reset did not finish, and has deleted nothing: %w: correct that, and repeat the command", err)
 	}
-	if onlyWaited { // an empty Raft log and state are not worth keeping, or warning about later
+	// The Raft log and the state are empty. Delete them, because keeping them would only cause a warning later.
+	if onlyWaited {
 		return "", deleteOldData(oldData)
 	}
 	return oldData, nil

@@ -24,7 +24,7 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 	}
 	last, err := proof.ParseCheckpoint(former[len(former)-1])
 	if err != nil {
-		return nil // cannot happen: the store has already parsed it
+		return nil // cannot happen, because the store has already parsed the checkpoint
 	}
 
 	loss := &wire.RestoreLoss{Log: last.Origin}

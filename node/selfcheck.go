@@ -24,7 +24,7 @@ import (
 // selfCheck caches the results of the self-check. A failure becomes a warning in /readyz and in "dcann cluster status".
 type selfCheck struct {
 	proof   atomic.Pointer[checkedProof]
-	outside atomic.Pointer[error] // result of the last run of probeFromOutside; nil before the first
+	outside atomic.Pointer[error] // the result of the last probeFromOutside; nil until it has run once
 }
 
 // checkedProof is a result of verifyOwn. It is cached for a second, because anybody can request /readyz.

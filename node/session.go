@@ -249,7 +249,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 		case err == nil:
 			announce()
 		case ctx.Err() != nil:
-			return nil // stopped before it was ready
+			return nil // the node was stopped before it was ready
 		case s.cluster.Err() == nil: // endSession handles a cluster failure
 			return err
 		}

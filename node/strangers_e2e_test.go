@@ -33,7 +33,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	nodes := runNodes(t, func(*Config) {}, func(n *Node) {
 		// Reopen each node's port with a handshake timeout of an hour.
 		config := n.peerConfig()
-		config.Listen, config.HandshakeTimeout = n.mesh.Addr(), time.Hour // so idle connections never time out
+		config.Listen, config.HandshakeTimeout = n.mesh.Addr(), time.Hour // idle connections never time out
 		_ = n.mesh.Close()
 		var err error
 		if n.mesh, err = peer.Open(config); err != nil {

@@ -148,7 +148,8 @@ func (b *bucket) explain(action, name string, err error) error {
 		return registry.Errorf(registry.Unavailable, "%s", failed)
 	case unknownAuthority:
 		return fmt.Errorf("%s. If a private authority has signed that certificate, name the authority's file in the setting backup-ca", failed)
-	case code == minio.AccessDenied: // also caused by a spending cap, an object lock or a server-side key
+	// A spending cap, an object lock or a server-side key can also cause AccessDenied.
+	case code == minio.AccessDenied:
 		return fmt.Errorf("%s. If access is denied for no other reason, give the credentials the permission s3:%s", failed, action)
 	case code == minio.NoSuchBucket:
 		return fmt.Errorf("%s. The bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)

@@ -191,7 +191,8 @@ func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 // out within minutes.
 func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 	f := newBucketFixture(t, storagetest.StartMinIO(t))
-	for range 3 { // the two newest backups always stay until the next is stored
+	// Make three backups, because the two newest are never deleted before the next one is stored.
+	for range 3 {
 		check(t, f.save(sourceOf([]byte("rows"), Good, nil)))
 	}
 

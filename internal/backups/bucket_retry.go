@@ -20,9 +20,9 @@ import (
 
 // Defaults for --retry, which is how long a command waits for an unavailable bucket.
 const (
-	LongRetry  = 5 * time.Minute  // a full backup or a restore
-	ShortRetry = 30 * time.Second // a job that runs each minute
-	minRetry   = 2 * time.Second  // any other command; also the minimum for --retry
+	LongRetry  = 5 * time.Minute  // for a full backup or a restore
+	ShortRetry = 30 * time.Second // for a job that runs each minute
+	minRetry   = 2 * time.Second  // for any other command; also the minimum for --retry
 )
 
 // The backoff between attempts doubles from minPause to maxPause.

@@ -39,10 +39,11 @@ type upload struct {
 	cancel context.CancelFunc
 	bucket *bucket
 
-	name      string     // the earlyName passed to create; commit may rename a single-part file
-	multipart *s3.Upload // nil until the first part is full, and after the commit
+	// name is the earlyName that was passed to bucket.create. If the file has only one part, upload.commit may rename it.
+	name      string
+	multipart *s3.Upload // nil until the first part is full, and nil again after the commit
 	partSize  int64
-	number    int // the number of the part in buffer
+	number    int // the number of the part that is being buffered
 	buffer    []byte
 	size      int64      // total bytes written
 	underWay  []sentPart // parts in flight, oldest first

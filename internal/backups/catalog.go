@@ -92,8 +92,8 @@ type Timeline struct {
 	Owner       string // such as registry-fr
 	First, Last time.Time
 	Files       int
-	Index, Term uint64 // highest Raft index and term in the files; registries only
-	HasData     bool   // it has a change file or a non-empty backup
+	Index, Term uint64 // the highest Raft index and term in the files; set only for a registry
+	HasData     bool   // true if the timeline has a change file or a non-empty backup
 
 	deleted int // how many of its files exist only as old object versions
 }

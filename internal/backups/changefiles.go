@@ -16,8 +16,8 @@ import (
 
 // Range is the range of Raft entries in a change file.
 type Range struct {
-	After uint64 // the index before its first entry
-	Last  uint64 // the index of its last entry, or After if it has none
+	After uint64 // the index just before the range's first entry
+	Last  uint64 // the index of the last entry; equal to After if the range is empty
 	Term  uint64 // the term of the entry at Last
 }
 

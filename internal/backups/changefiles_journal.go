@@ -35,11 +35,12 @@ type JournalOrigin struct {
 type JournalChangeFile struct {
 	File
 	JournalOrigin
-	Time     time.Time       // at this time, the journal ended at End
-	Whole    bool            // it starts at the journal's first byte instead of at Previous
+	Time     time.Time       // when the journal's end was at the position in End
+	Whole    bool            // true if the file starts at the journal's first byte, and not at Previous
 	Previous JournalPosition // the end of the previous change file; zero if there is none
 	End      JournalPosition
-	Damaged  bool // its size differs from the size in its name, or its content failed a check
+	// Damaged is true if the file's size differs from the size in its name, or if its content failed a check.
+	Damaged bool
 }
 
 // journalChangeName matches the name of a JournalChangeFile. These names sort before a gate's backups. They do not match

@@ -133,10 +133,11 @@ func (ch *RestoreSelector) SelectExplicitBackupFile() error {
 
 // PlanSummary is the summary of a restore plan that is shown to the operator.
 type PlanSummary struct {
-	Timeline      string    `json:"timeline"`
-	Backup        string    `json:"backup"`
-	ChangeFiles   int       `json:"changeFiles,omitzero"`
-	RecoveryPoint time.Time `json:"recoveryPoint"` // estimated from the file names; zero if the restore reports its own
+	Timeline    string `json:"timeline"`
+	Backup      string `json:"backup"`
+	ChangeFiles int    `json:"changeFiles,omitzero"`
+	// RecoveryPoint is estimated from the file names. It is zero if the restore reports the recovery point itself.
+	RecoveryPoint time.Time `json:"recoveryPoint"`
 }
 
 // Summarise describes a restore from b, one of the plan's backups. It warns about files that exist only as old object versions.

@@ -66,7 +66,8 @@ func syncLimit(size int64) time.Duration {
 
 // writer wraps w so that each write times out after stallLimit.
 func (d *disk) writer(ctx context.Context, w io.Writer) io.Writer {
-	var buffer []byte // a copy, because an abandoned write must not retain the caller's slice
+	// Each write uses a copy in this buffer, because an abandoned write must not retain the caller's slice.
+	var buffer []byte
 	return writerFunc(func(p []byte) (int, error) {
 		if hung := d.hung.Load(); hung != nil {
 			return 0, *hung

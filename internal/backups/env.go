@@ -38,6 +38,6 @@ func Usagef(format string, args ...any) error {
 // next command's file cannot get an earlier date. That matters because files are dated in whole seconds, and a restore orders
 // them by date.
 func (e Env) WaitUntil(ctx context.Context, t time.Time) {
-	const limit = 2 * time.Second // the clock may have been set back
+	const limit = 2 * time.Second // limit the wait, because the clock may have been set back
 	timeutil.Sleep(ctx, min(t.Sub(e.Now()), limit))
 }

@@ -19,12 +19,13 @@ import (
 // Input opens backup files for reading, and decrypts them.
 type Input struct {
 	Env
-	Stdin       io.Reader
-	KeyFiles    []string                                  // paths of age key files, for encrypted backups; "-" is Stdin
-	ReadKeyFile func(path string) ([]age.Identity, error) // may prompt, so it is not called until a file is read
+	Stdin    io.Reader
+	KeyFiles []string // paths of age key files, for encrypted backups; "-" is Stdin
+	// ReadKeyFile may prompt the user, so it is not called until a backup file is read.
+	ReadKeyFile func(path string) ([]age.Identity, error)
 
 	keys     []age.Identity // read from KeyFiles on first use
-	warnedOf sync.Map       // paths of the unencrypted files already warned about
+	warnedOf sync.Map       // the paths of the unencrypted files that have already caused a warning
 	stores   []store        // opened by List
 }
 

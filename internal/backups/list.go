@@ -16,8 +16,9 @@ type ListEntry struct {
 	Path     string    `json:"file"`
 	Timeline string    `json:"timeline,omitzero"`
 
-	Condition  BackupHealth `json:"mark,omitzero"`
-	Noncurrent bool         `json:"noncurrent,omitzero"` // it was deleted or overwritten, but the bucket still has this version
+	Condition BackupHealth `json:"mark,omitzero"`
+	// Noncurrent is true if the file was deleted or overwritten, but the bucket still has this version.
+	Noncurrent bool `json:"noncurrent,omitzero"`
 }
 
 func (f File) listed(kind string, made time.Time, timeline string) ListEntry {

@@ -15,7 +15,7 @@ import (
 
 // RestoreTarget is the timeline and the point in time that the operator wants to restore.
 type RestoreTarget struct {
-	Timeline string    // empty: the latest, if it is unambiguous
+	Timeline string    // if empty, the latest timeline is used, provided that it is unambiguous
 	Until    time.Time // zero: restore everything
 	Now      time.Time
 }
@@ -84,7 +84,8 @@ func (p *RestorePlan) chooseTimeline(all []Timeline, until time.Time) error {
 			candidates = append(candidates, t)
 		}
 	}
-	if len(candidates) == 0 && len(all) == 1 { // a backup dated after --until may still hold only earlier entries
+	// If there is only one timeline, use it anyway. A backup that is dated after --until may still hold only earlier entries.
+	if len(candidates) == 0 && len(all) == 1 {
 		candidates = all
 	}
 	if len(candidates) == 0 {

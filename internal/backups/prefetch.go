@@ -9,7 +9,7 @@ import (
 
 const (
 	prefetchFiles = 32
-	prefetchBytes = 64 << 20 // total for all prefetched files; a larger file is not prefetched
+	prefetchBytes = 64 << 20 // the limit for all prefetched files together; a larger file is not prefetched
 )
 
 // Prefetch yields the files in order, while it downloads the next ones into memory. A day of backups has thousands of small

@@ -81,7 +81,8 @@ func IsAgeEncrypted(fileStart []byte) bool {
 // begin detects whether the backup is encrypted, and sets r.plain.
 func (r *Reader) begin(identities []age.Identity) error {
 	buffered := bufio.NewReader(readerFunc(r.readSaved))
-	start, _ := buffered.Peek(2 * len(armor.Header)) // a shorter file is not an error here; its parser will reject it
+	// Peek fails for a very short file. Ignore that, because the backup's parser will reject the file.
+	start, _ := buffered.Peek(2 * len(armor.Header))
 	if r.failure != nil {
 		return r.failure
 	}

@@ -49,7 +49,8 @@ func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() erro
 
 func (m *machine) mustBackUp(keep int) (messages string) {
 	m.t.Helper()
-	m.offset += time.Second // otherwise the backup would sleep until it can use a new timestamp
+	// Advance the clock, so that the backup need not sleep until it can use a new timestamp.
+	m.offset += time.Second
 
 	_, messages, err := m.backUp(keep, Good, func() error { return nil })
 	check(m.t, err)

@@ -20,9 +20,9 @@ type BackupHealth string
 // The values of Backup.Condition.
 const (
 	Good    BackupHealth = ""
-	Empty   BackupHealth = ".empty"   // no customers: the server is new, or has lost its disk
-	Stale   BackupHealth = ".stale"   // it may lack acknowledged writes
-	Damaged BackupHealth = ".damaged" // it lacks the content of some files
+	Empty   BackupHealth = ".empty"   // the backup has no customers, because the server is new or has lost its disk
+	Stale   BackupHealth = ".stale"   // the backup may lack acknowledged writes
+	Damaged BackupHealth = ".damaged" // the backup lacks the content of some files
 	Extra   BackupHealth = ".extra"   // an unscheduled backup that fills a gap between change files
 )
 
@@ -77,7 +77,8 @@ type Backup struct {
 	Index     uint64    // a registry's last Raft index; 0 for other servers, and for a stale backup
 	Condition BackupHealth
 
-	hasCompanion bool // the condition comes from the suffix of a companion file, not from this file's name
+	// hasCompanion is true if Condition comes from the suffix of a companion file, and not from this file's name.
+	hasCompanion bool
 }
 
 // isBehind reports whether b is dated after the other backup but has a lower Raft index, as after a rollback.

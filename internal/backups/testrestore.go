@@ -23,11 +23,13 @@ type TestRestore struct {
 	Dir    string // the scratch directory
 	Report func(found TestRestoreResult, dir string, took time.Duration) error
 
-	Unattended  bool          // remove the copy afterwards, and check the data's age; enables the next four fields
+	// Unattended makes the test restore check the data's age, and remove the copy afterwards. The next four fields apply only if
+	// it is set.
+	Unattended  bool
 	MaxAge      time.Duration // overrides each RecoveryPoint.MaxAge
 	Began       time.Time     // ages are measured from this time; set it before listing the files
 	MetricsFile string
-	Log         *slog.Logger // for the lock on Dir
+	Log         *slog.Logger // the logger used when locking Dir
 
 	registry *RegistryTestRestoreMetrics // the last result's registry metrics, for WriteMetrics
 

@@ -100,7 +100,7 @@ func TestTestRestoreRequiresRecentUsableBackup(t *testing.T) {
 	} {
 		scratch := t.TempDir()
 		metrics := filepath.Join(t.TempDir(), "rehearsal.prom")
-		if test.data == "" { // a killed test restore has left its copy
+		if test.data == "" { // simulate the copy that a killed test restore leaves behind
 			check(t, os.MkdirAll(filepath.Join(scratch, unattendedDir, "copy", "state"), 0o700))
 		}
 

@@ -4,7 +4,8 @@ package cause
 
 // The outcome of a write.
 const (
-	OutcomeUnknown Cause = "outcome-unknown" // the write may have been stored, or may yet be; outranks all other causes
+	// OutcomeUnknown means that the write may have been stored, or may still be stored later. It outranks all other causes.
+	OutcomeUnknown Cause = "outcome-unknown"
 )
 
 // Local file system failures.

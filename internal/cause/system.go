@@ -118,7 +118,8 @@ func isTimeout(err error) bool {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
 		return true
 	}
-	if _, ok := errors.AsType[syscall.Errno](err); ok { // EAGAIN, which a locked file can cause, reports itself as a timeout
+	// Do not count a system error as a timeout. A locked file can cause EAGAIN, whose Timeout method returns true.
+	if _, ok := errors.AsType[syscall.Errno](err); ok {
 		return false
 	}
 

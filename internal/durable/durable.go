@@ -113,7 +113,7 @@ func MakeDir(dir string, mode fs.FileMode) error {
 	if err := MakeDir(parent, mode); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dir, mode); err != nil { // another process may have made it meanwhile
+	if err := os.MkdirAll(dir, mode); err != nil { // another process may have created the directory meanwhile
 		return err
 	}
 	if err := os.Chmod(dir, mode); err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, errors.ErrUnsupported) {

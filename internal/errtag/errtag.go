@@ -50,7 +50,7 @@ var (
 
 	Emigrated    = New("If the move is not finished, go on with dcann passport move.")
 	TransferLost = New("To repeat the move: dcann passport move --registry %s --to %s %s " +
-		"(with key files, add --key FILE)") // URL of the old registry, new country, passport
+		"(with key files, add --key FILE)") // the old registry's URL, the new country, the passport
 	TransferUndone  = New("To see what happened: dcann passport history %s")           // passport
 	TransferPending = New("Go on with --to %s, or see dcann passport recover --help.") // country
 	StrandWithheld  = New("To see your strands: dcann strand list")

@@ -65,7 +65,7 @@ func CopyOwnership(path string, from fs.FileInfo) error {
 func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	want := idsOf(from)
 	if file.Chown(want.uid, want.gid) != nil {
-		_ = file.Chown(-1, want.gid) // any member of the group may set the group
+		_ = file.Chown(-1, want.gid) // a member of the group may still change the file's group
 	}
 	info, err := file.Stat()
 	return err == nil && idsOf(info).gid == want.gid
@@ -113,10 +113,11 @@ func PrepareWriteAsRoot(lockPath string) (restoreOwner func() error) {
 	if info, err := os.Lstat(lockPath); err == nil && isRoots(info) {
 		since = info.ModTime() // an earlier root process crashed, so chown its files too
 	}
-	_ = os.Lchown(lockPath, 0, 0) // some file systems have no owners
+	_ = os.Lchown(lockPath, 0, 0) // ignore errors, because some file systems have no owners
 
 	return func() error {
-		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lockPath)); err != nil { // file times can be coarse
+		// Allow two extra seconds, because file times can be coarse.
+		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lockPath)); err != nil {
 			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, UserName(to.uid), err)
 		}
 		ChownToDirOwner(lockPath)

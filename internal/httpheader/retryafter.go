@@ -16,7 +16,7 @@ import (
 func ParseRetryAfter(h http.Header, now time.Time) time.Duration {
 	value := h.Get("Retry-After")
 	if strings.Trim(value, "0123456789") == "" {
-		seconds, _ := strconv.ParseInt(value, 10, 32) // an overflow gives the largest value
+		seconds, _ := strconv.ParseInt(value, 10, 32) // on overflow, ParseInt returns the largest value
 		return time.Duration(seconds) * time.Second
 	}
 

@@ -32,7 +32,8 @@ type keyPair struct {
 func newKeyPair(pair tls.Certificate) *keyPair {
 	var others []*x509.Certificate
 	for _, der := range pair.Certificate[1:] {
-		if cert, err := x509.ParseCertificate(der); err == nil { // other TLS clients may accept what Go cannot parse
+		// Skip a certificate that Go cannot parse, because other TLS clients may still accept it.
+		if cert, err := x509.ParseCertificate(der); err == nil {
 			others = append(others, cert)
 		}
 	}

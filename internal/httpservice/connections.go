@@ -33,7 +33,7 @@ type LimitedListener struct {
 
 	mu      sync.Mutex // guards the fields below
 	open    map[*connection]struct{}
-	from    map[netip.Prefix]map[*connection]struct{} // by address and by IPv6 /48
+	from    map[netip.Prefix]map[*connection]struct{} // the connections, grouped by address and by IPv6 /48
 	gaveWay uint64                                    // connections closed to make room for a new one
 	refused uint64                                    // new connections closed for lack of room
 }
@@ -52,7 +52,7 @@ type connection struct {
 	of        *LimitedListener
 	from      []netip.Prefix
 	answering atomic.Int32 // requests in progress, counted from the arrival of their headers
-	waits     atomic.Int64 // when it last became idle, in ns after LimitedListener.opened
+	waits     atomic.Int64 // when the connection last became idle, in ns since LimitedListener.opened
 }
 
 // limitConnections wraps the public listener and limits it to maxConns connections. exempt reports whether an address is exempt

@@ -16,7 +16,7 @@ func OpenFileLimit() (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("cannot read this process's open file limit: %w", err)
 	}
-	if limit < MinOpenFileLimit-1 { // Go may leave it one below the hard limit
+	if limit < MinOpenFileLimit-1 { // Go may leave the soft limit one below the hard limit
 		return 0, invalid("this process may open %d files and connections: expected at least %d; raise the hard limit "+
 			"(ulimit -Hn, or LimitNOFILE in the systemd unit)", limit, MinOpenFileLimit)
 	}

@@ -8,7 +8,7 @@ import (
 // HandlerTracker tracks running request handlers, so that shutdown can wait for them. http.Server.Close closes the connections but
 // leaves the handlers running, and a handler that read from the closed state database would crash the process.
 type HandlerTracker struct {
-	running sync.RWMutex // each handler holds it for reading
+	running sync.RWMutex // each handler holds a read lock while it runs
 	over    bool         // guarded by the "running" lock
 }
 
@@ -27,7 +27,7 @@ func (h *HandlerTracker) Run(handle func()) bool {
 func (h *HandlerTracker) Track(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !h.Run(func() { next.ServeHTTP(w, r) }) {
-			panic(http.ErrAbortHandler) // otherwise the response would be an empty 200
+			panic(http.ErrAbortHandler) // a plain return would send an empty 200 response
 		}
 	})
 }

@@ -22,7 +22,7 @@ func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 		close(ended)
 	}()
 
-	for h.running.TryRLock() { // fails once Shutdown is waiting for the lock
+	for h.running.TryRLock() { // TryRLock fails once Shutdown is waiting for the lock
 		h.running.RUnlock()
 		select {
 		case <-ended:

@@ -152,7 +152,7 @@ func (s *Service) followCertificate(ctx context.Context) {
 		select {
 		case <-tick:
 		case <-s.reload:
-			reloads = CertReloadLogger{} // so that a persistent error is logged again
+			reloads = CertReloadLogger{} // reset the logger, so that it logs a persistent error again
 		case <-ctx.Done():
 			return
 		}
@@ -171,7 +171,7 @@ func (s *Service) TriggerCertificateReload() {
 // Close releases the listener and the directory.
 func (s *Service) Close() error {
 	if s.connections != nil {
-		_ = s.connections.Close() // Serve may have closed it
+		_ = s.connections.Close() // Serve may already have closed the listener
 	}
 	return s.lock.Release()
 }

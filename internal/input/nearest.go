@@ -53,7 +53,9 @@ func ClosestMatches(userInput string, choices []string) (matches []string) {
 		return nil
 	}
 
-	const begins, contains = 3, 5 // match ranks: the lowest wins, and each typo adds 2
+	// Each match has a rank, and the lowest rank wins. These are the ranks of a prefix match and a substring match. A match with
+	// typos has a rank of 2 per typo.
+	const begins, contains = 3, 5
 	best := 7
 	for _, v := range choices {
 		name := fold(v)

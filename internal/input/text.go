@@ -73,7 +73,8 @@ func (r *Reader) ReadAll(sourceName string, maxBytes int) ([]byte, error) {
 	trimmed := text[:0]
 	for line := range bytes.Lines(text) {
 		content, ended := bytes.CutSuffix(line, []byte("\n"))
-		content = bytes.TrimLeft(content, "\ufeff") // concatenated files have several byte order marks
+		// Files that were concatenated can begin with several byte order marks.
+		content = bytes.TrimLeft(content, "\ufeff")
 		trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...)
 		if ended {
 			trimmed = append(trimmed, '\n')

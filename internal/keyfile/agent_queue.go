@@ -24,7 +24,7 @@ type agentQueue struct {
 
 	mu       sync.Mutex
 	admitted int           // calls that hold a slot or are waiting for one
-	moved    time.Time     // when the agent last signed, or when a call found the queue empty
+	moved    time.Time     // when the agent last signed or a call last found the queue empty
 	interval time.Duration // the average time for one signature
 }
 
@@ -49,7 +49,8 @@ func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byt
 	var signature []byte
 	answered := make(chan error, 1)
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), timeout+CommandTimeout) // in case the agent hangs forever
+		// This timeout ends the call if the agent hangs forever.
+		ctx, cancel := context.WithTimeout(context.Background(), timeout+CommandTimeout)
 		defer cancel()
 
 		var err error
@@ -96,7 +97,8 @@ func (q *agentQueue) leave(signed bool) {
 
 	q.admitted--
 	if signed {
-		took := min(time.Since(q.moved), ServerTimeout) // keeps a long stall from skewing the average
+		// Cap the sample, so that a long stall does not skew the average.
+		took := min(time.Since(q.moved), ServerTimeout)
 		q.interval += (took - q.interval) / 4
 		q.moved = time.Now()
 	}

@@ -105,7 +105,8 @@ func TestAgentSignsWithBothAlgorithms(t *testing.T) {
 		f.serve(f.loadedAgent())
 
 		input := make([]byte, maxAgentInput)
-		for range 2 * maxAgentCalls { // repeated, since only half of all P-256 signatures have a high S value
+		// Sign many times, because only half of all P-256 signatures have a high S value.
+		for range 2 * maxAgentCalls {
 			signature, err := f.key.Private.Sign(input)
 			f.check(err)
 			f.check(f.key.Public.Verify(input, signature))

@@ -26,7 +26,7 @@ var errDamagedJWK = damaged("the JWK is damaged: expected JSON whose fields 'x',
 
 func parseJWK(text []byte) (Key, error) {
 	var k jwk
-	if json.Unmarshal(text, &k) != nil { // the error is dropped, since it may quote the key
+	if json.Unmarshal(text, &k) != nil { // do not return the error, which may quote the key
 		return Key{}, errDamagedJWK
 	}
 	if len(k.Keys) > 1 {

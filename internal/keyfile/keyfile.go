@@ -30,7 +30,8 @@ const MaxBytes = 64 << 10
 type Key struct {
 	Public  jws.PublicKey
 	Private *jws.PrivateKey // nil if the file has only the public key
-	Agent   *AgentKey       // set if the key is in an ssh-agent; Private then signs with CommandTimeout
+	// Agent is set if the key is in an ssh-agent. Private then signs through the agent, with a timeout of CommandTimeout.
+	Agent *AgentKey
 }
 
 // ErrEncrypted is returned by Parse for a key that needs a passphrase. See Decrypt.

@@ -161,7 +161,7 @@ func isLoopback(remote string) bool {
 // Source identifies a client for rate limits and budgets.
 type Source struct {
 	Address netip.Prefix // an IPv4 address, or the /64 of an IPv6 address
-	Site    netip.Prefix // the /48 of an IPv6 address; not valid for IPv4
+	Site    netip.Prefix // the /48 of an IPv6 address; an invalid Prefix for an IPv4 address
 	Exempt  bool         // exempt from per-address limits
 }
 

@@ -58,7 +58,8 @@ func (b *ResourceBudget) takeOf(total int64, from Source, n int64) error {
 		b.add(from, n)
 		return nil
 	}
-	if address == n { // the client held nothing before, so this is not a Quota error
+	// The client held nothing before this request, so it is not over its quota.
+	if address == n {
 		return b.refuse(n, registry.Unavailable)
 	}
 	return b.refuse(n, registry.Quota)

@@ -22,7 +22,8 @@ type OutageTracker struct {
 
 	mu      sync.Mutex
 	servers map[string]outage
-	items   map[string]outage // a failing item has its own window, so that successes of other items do not reset it
+	// items gives each failing item its own retry window, which the success of another item does not reset.
+	items map[string]outage
 }
 
 // outage has the times of the first and the latest failure.

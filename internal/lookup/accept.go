@@ -15,7 +15,7 @@ import (
 // acceptElement is one comma-separated element of an Accept or Accept-Encoding header (RFC 9110, sections 12.4 and 12.5).
 type acceptElement struct {
 	name      string // in lower case
-	hasParams bool   // it has parameters other than q, such as a profile
+	hasParams bool   // true if the element has parameters other than q, such as a profile
 	quality   float64
 	position  int // position in the header
 }

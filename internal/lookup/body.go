@@ -53,10 +53,11 @@ type timedBody struct {
 	body        io.Reader
 	control     *http.ResponseController
 	maxSilence  time.Duration
-	silenceLeft time.Duration      // remaining allowance, at most maxSilence
-	timeout     time.Duration      // for the whole body
-	timeLeft    time.Duration      // remaining part of timeout
-	memory      *limit.Reservation // optional; reserves each byte twice, for the buffer and the parsed form
+	silenceLeft time.Duration // remaining allowance, at most maxSilence
+	timeout     time.Duration // for the whole body
+	timeLeft    time.Duration // remaining part of timeout
+	// memory is optional. Each byte that is read reserves two bytes in it: one for the buffer, and one for the parsed form.
+	memory *limit.Reservation
 }
 
 // BodyWithTimeout returns the request body for a handler that streams it. A read fails if the sender is too slow.

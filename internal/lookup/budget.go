@@ -23,7 +23,7 @@ type cost struct {
 
 var (
 	requestCost = cost{requests: 1, bytes: RequestBytes}
-	fileCost    = cost{requests: 1.0 / 20, bytes: 16 << 10} // all requests share the file's bytes, so nothing is rendered
+	fileCost    = cost{requests: 1.0 / 20, bytes: 16 << 10} // low, because all requests share the file's bytes and nothing is rendered
 )
 
 // newBudget returns a limit on what the requests in flight may hold at a time, such as bytes or open streams. total is the limit

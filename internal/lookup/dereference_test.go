@@ -63,7 +63,7 @@ func TestRelativeRefCannotEscapeServiceEndpoint(t *testing.T) {
 		"%252e%252e/x":                "",
 		"%252e%252e%252fx":            "",
 		"%25252525252e%25252525252e/": "",
-		"a/%2e%2e/b":                  "", // inside the endpoint, but refused to be safe
+		"a/%2e%2e/b":                  "", // stays inside the endpoint, but is refused as a precaution
 		"..;/x":                       "",
 		"..;a=b/x":                    "",
 		"%2e%2e%3b/x":                 "",

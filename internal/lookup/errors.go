@@ -146,7 +146,8 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	}
 	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(ContextKeyUnreadBody) != nil
 	if bodyUnread {
-		h["Connection"] = []string{"close"} // so that the rest of the body need not be read
+		// Close the connection, so that the server need not read the rest of the body.
+		h["Connection"] = []string{"close"}
 	}
 
 	// Renew the write deadline, which may have expired during a long batch. Set a read deadline too, because net/http may
@@ -219,7 +220,7 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 
 	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestlog.SuppressFailureLog(w), err)...)
 	switch {
-	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
+	case status == http.StatusInternalServerError: // status 500 means a bug, so log it even if the client has disconnected
 		s.Log.Error("request failed", args...)
 	case c.Request().Context().Err() != nil: // the client may have disconnected
 	case rt.name == wire.PathReady:

@@ -30,7 +30,7 @@ func parseIndex(words template.FuncMap) *template.Template {
 // HomePage is the content of the home page.
 type HomePage struct {
 	Resolver  bool
-	Countries []registry.Country // on a node: its own country, or none until it has a policy
+	Countries []registry.Country // on a node: the node's country; empty until the node has a policy
 	Health    readiness.Report
 	Contact   string
 

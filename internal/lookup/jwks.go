@@ -37,7 +37,8 @@ func (s *resolveHandlers) jwks(c *echo.Context) error {
 	if !known {
 		return InvalidRequestf("%s %.20q: expected provider, recipient or attestor", wire.ParamAccredited, role)
 	}
-	if fresh.Consistency == wire.Stale { // a partitioned node may have missed a revocation
+	// Do not allow a stale read, because a partitioned node may have missed a revocation.
+	if fresh.Consistency == wire.Stale {
 		fresh.Consistency = wire.Bounded
 	}
 	return s.serveRecord(c, q, fresh, as, func(buffer []byte, v *view.Record, now registry.Millis) (*rendered, error) {

@@ -16,7 +16,8 @@ type Limits struct {
 
 	Requests, Creations *limit.RateLimiter // nil: no limit
 	Scrapes             *limit.RateLimiter // for /metrics, which is more expensive than other reads
-	networks            []networkQuota     // override Creations for their addresses; the first match wins
+	// networks holds quotas that replace Creations for the addresses that they cover. The first match wins.
+	networks []networkQuota
 
 	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
 	// batches of identifiers, and expensive responses (pages).

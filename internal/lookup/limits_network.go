@@ -16,7 +16,7 @@ import (
 // NetworkCreationLimit is how many records all addresses of a network together may create per hour.
 type NetworkCreationLimit struct {
 	Network netip.Prefix
-	PerHour int // negative: no limit; never 0
+	PerHour int // never 0; a negative value means no limit
 }
 
 // String returns the limit as NETWORK=NUMBER.

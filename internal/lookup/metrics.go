@@ -40,7 +40,8 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 	m.hits = m.cached.WithLabelValues("hit")
 	m.misses = m.cached.WithLabelValues("miss")
 	for _, rate := range []string{"requests", "creations", "scrapes"} {
-		m.limited.WithLabelValues(rate) // export 0, so that the first rejection shows as an increase
+		// Start the counter at 0, so that the first rejection shows as an increase.
+		m.limited.WithLabelValues(rate)
 	}
 
 	reg.MustRegister(m.requests, m.seconds, m.cached, m.limited, m.ids)

@@ -112,7 +112,8 @@ func (p *ThrottledPage) PauseIfOverloaded(ctx context.Context) error {
 
 // Send writes the page as the response, with the given freshness headers.
 func (p *ThrottledPage) Send(c *echo.Context, s *Resources, at AsOf) error {
-	if p.Memory.Size() > 0 { // FinishRenderStep has reserved the maximum; adjust that to the real size
+	// FinishRenderStep has reserved the maximum size. Adjust the reservation to the real size.
+	if p.Memory.Size() > 0 {
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {
 			return err
 		}

@@ -18,7 +18,8 @@ type audience int
 
 const (
 	everybody audience = iota
-	holder             // the passport's owner; also sees disclosures, and the content of a record that is not active
+	// holder is the passport's owner. The holder also sees disclosures, and the content of a record that is not active.
+	holder
 )
 
 // showsFinalAt reports whether to render finalAt, that is, whether the last change can still be undone according to v. A resolver
@@ -46,7 +47,8 @@ func appendRecordFor(who audience, dst []byte, v *view.Record, now registry.Mill
 	if v.To != "" { // the country to which the passport moves
 		dst = AppendStringMember(dst, "to", v.To)
 	}
-	if v.Head == "" { // no newest operation: a resolver has proved only that the record is erased
+	// Head is empty if a resolver has proved only that the record is erased.
+	if v.Head == "" {
 		return closeProved(dst, "proof", v)
 	}
 
@@ -171,7 +173,8 @@ func appendEndpoint(dst []byte, s *registry.Strand, e registry.Endpoint) []byte 
 func appendOrgStatus(dst []byte, o *view.Organisation) []byte {
 	dst = append(dst, `{"status":`...)
 	dst = AppendString(dst, o.OrgStatus)
-	dst = AppendUintMember(dst, "epoch", o.Epoch) // rises when the organisation's legal identity changes, as by a sale
+	// The epoch rises when the organisation's legal identity changes, for example in a sale.
+	dst = AppendUintMember(dst, "epoch", o.Epoch)
 	if o.Since != 0 {
 		dst = AppendTimeMember(dst, "since", o.Since)
 	}

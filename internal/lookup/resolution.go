@@ -45,7 +45,8 @@ func (s *resolveHandlers) identifier(c *echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
-		if at, ok := s.records.TryBarrier(); ok { // if the data is not fresh enough, s.resolve waits or fails
+		// TryBarrier fails if the data is not fresh enough. s.resolve then waits for newer data, or returns an error.
+		if at, ok := s.records.TryBarrier(); ok {
 			const fresh = false // without a query, the client cannot demand the newest data
 			if a, ok := s.cached(registry.ID(target), as, fresh); ok {
 				s.metrics.hits.Inc()
@@ -91,7 +92,8 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 	if req.plainJSON {
 		labelAsJSON(ResponseOf(c))
 	}
-	if req.fresh.MinIndex.Number() > 0 { // describeRequest does not see a min_index that is in the body
+	// describeRequest does the same for a min_index in the query, but does not see one in the body.
+	if req.fresh.MinIndex.Number() > 0 {
 		requestlog.SuppressSlowRequestLog(ResponseOf(c).ResponseWriter)
 	}
 

@@ -22,7 +22,7 @@ func problemBody(c *echo.Context, p wire.Problem) DIDProblem {
 	}
 
 	req, isParsed := c.Get(failedResolutionKey).(*resolution)
-	if !isParsed { // the request was rejected before parsing, as by a rate limit
+	if !isParsed { // the request was rejected before it was parsed, for example by a rate limit
 		req = new(resolution)
 		_ = req.parse(identifierText(r), r.URL.RawQuery, nil, r.Header["Accept"]) // only needed for req.dereferences
 	}

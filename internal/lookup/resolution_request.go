@@ -18,7 +18,7 @@ import (
 type resolution struct {
 	id          registry.ID
 	as          representation // the media type of the response
-	plainJSON   bool           // send the response with Content-Type application/json instead
+	plainJSON   bool           // if true, the Content-Type is application/json, whatever the media type
 	versionID   registry.OpID
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
@@ -74,7 +74,7 @@ func (r *resolution) refusal(e *resolutionError) *resolutionError {
 type resolutionError struct {
 	code         wire.ResolutionCode
 	detail       string
-	dereferences bool  // render it as the result of dereferencing
+	dereferences bool  // if true, the error is rendered as a dereferencing result
 	cause        error // logged, but not sent to the client
 }
 
@@ -253,7 +253,8 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 	if r.noCache && !consistencyGiven {
-		r.fresh.Consistency = wire.Linearizable // a lagging node may lack the newest version, which noCache demands
+		// noCache demands the newest version, which a lagging node may not have.
+		r.fresh.Consistency = wire.Linearizable
 	}
 	return nil
 }

@@ -24,7 +24,9 @@ const (
 	ChunkBytes = 64 << 10 // a chunk's output is written once it reaches this size
 	batchWidth = 16       // goroutines per batch
 	chunkAhead = 4        // finished chunks that are buffered, in addition to those being rendered
-	firstAhead = 2        // chunks rendered before the first write succeeds, as some clients never read
+	// firstAhead limits the chunks that are rendered before the first write succeeds, because some clients never read the
+	// response.
+	firstAhead = 2
 )
 
 // chunk is a part of a batch. Once the channel "done" is closed, "out" holds the rendered lines, and "ids" holds the identifiers
@@ -57,8 +59,8 @@ type Batch struct {
 	Request *http.Request
 	IDs     []string           // as the client has sent them
 	Query   Query              // only Fresh and Hint are set
-	Out     LineWriter         // gets one line for each of IDs, in order
-	Memory  *limit.Reservation // the request's reservation; a handler adds what it buffers
+	Out     LineWriter         // receives one line per identifier, in the order of IDs
+	Memory  *limit.Reservation // the request's reservation; a handler adds the bytes that it buffers
 
 	// BypassCache makes ResolveAndAppendLine look up a record even if its rendering is cached.
 	BypassCache bool
@@ -115,7 +117,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 		return err
 	}
 	chunksInMemory := min(len(ids)/chunkSize, batchWidth+chunkAhead)
-	bodyBytes := 2 * len(body) // the text and its parsed form
+	bodyBytes := 2 * len(body) // one copy for the text, and one for its parsed form
 	if err := memory.Resize(bodyBytes + chunksInMemory*ChunkBytes); err != nil {
 		return err
 	}
@@ -200,7 +202,7 @@ func (b *Batch) RenderInChunks() error {
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
-	credits := make(chan struct{}, width+chunkAhead) // each allows one more chunk to start
+	credits := make(chan struct{}, width+chunkAhead) // each credit allows one more chunk to start
 	for range firstAhead {
 		credits <- struct{}{}
 	}
@@ -224,7 +226,7 @@ func (b *Batch) RenderInChunks() error {
 			case <-ctx.Done():
 				return
 			}
-			work <- next // a worker always receives it
+			work <- next // needs no select, because a worker always receives the chunk
 		}
 	})
 
@@ -279,7 +281,8 @@ func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits c
 // renderChunk renders the next lines of part, up to ChunkBytes.
 func (b *Batch) renderChunk(part *chunk) {
 	s := b.handlers
-	s.WorkerTokens <- struct{}{} // shared by all batches, to leave CPU time for other requests
+	// All batches share these tokens, so that CPU time is left for other requests.
+	s.WorkerTokens <- struct{}{}
 	defer func() { <-s.WorkerTokens }()
 	defer s.Throttle.PauseIfOverloaded(time.Now())
 	var source RecordViewer = s.records // convert the interface once, not per line

@@ -18,7 +18,8 @@ type Resources struct {
 
 	// Semaphores for CPU-bound work: a goroutine sends to acquire a token, and receives to release it. The semaphores leave CPU
 	// time for Raft. If a leader's Raft work had to queue behind a thousand clients, the node would lose its leadership.
-	WorkerTokens   chan struct{} // for rendering a batch chunk or a short proof; many tokens, because rendering may block on disk
+	// WorkerTokens is for rendering a batch chunk or a short proof. It has many tokens, because rendering may block on the disk.
+	WorkerTokens   chan struct{}
 	PageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)
 	CompressTokens chan struct{} // for compressing a chunk of a response
 

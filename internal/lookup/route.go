@@ -17,13 +17,14 @@ import (
 
 // Route is a registered handler, with its path, methods and limits.
 type Route struct {
-	name      string // the path's pattern, for metrics and log lines; it never holds an identifier
-	methods   []string
-	handle    echo.HandlerFunc
-	cost      cost
-	metrics   *routeMetrics
-	Vary      []string // Vary header for error responses, matching that of successful ones; may be nil
-	unlimited bool     // exempt from the rate limit and the memory budget, for monitoring
+	name    string // the path's pattern, for metrics and log lines; it never holds an identifier
+	methods []string
+	handle  echo.HandlerFunc
+	cost    cost
+	metrics *routeMetrics
+	// Vary is the Vary header for error responses, and may be nil. It matches the header of successful responses.
+	Vary      []string
+	unlimited bool // exempt from the rate limit and the memory budget, for monitoring
 }
 
 // AddRoute registers a handler for path. It wraps the handler once, instead of using middleware, because Echo rebuilds its
@@ -141,7 +142,8 @@ func (s *Server) preflight(path string) echo.HandlerFunc {
 		h.Set("Access-Control-Allow-Headers",
 			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID+", "+wire.HeaderKnownSize)
 		h.Set("Access-Control-Max-Age", "86400")
-		h["Cache-Control"] = ValueNoStore // browsers use Access-Control-Max-Age instead to cache preflights
+		// Browsers still cache the preflight, because they go by Access-Control-Max-Age.
+		h["Cache-Control"] = ValueNoStore
 		return c.NoContent(http.StatusNoContent)
 	}
 }

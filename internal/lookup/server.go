@@ -18,11 +18,12 @@ type Server struct {
 	*Resources
 	Echo *echo.Echo // add handlers with AddRoute, which applies the limits
 
-	options      Options
-	handler      http.Handler // Echo, with request IDs
-	routes       []*Route
-	resolves     *resolveHandlers
-	unreadyLines *limit.RateLimiter // limits "not ready" log lines, as monitors probe several times a second
+	options  Options
+	handler  http.Handler // Echo, with request IDs
+	routes   []*Route
+	resolves *resolveHandlers
+	// unreadyLines limits the "not ready" log lines, because monitors probe several times a second.
+	unreadyLines *limit.RateLimiter
 	closing      sync.Once
 }
 

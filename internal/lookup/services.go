@@ -39,7 +39,8 @@ func services(v *view.Record, onlyService string) iter.Seq[service] {
 		}
 
 		for i, e := range providerEndpoints(v) {
-			fragment := "endpoint." + strconv.Itoa(i+1) // a key's id has no dot, so this cannot collide with one
+			// A key's ID never contains a dot, so this fragment cannot collide with a key's fragment.
+			fragment := "endpoint." + strconv.Itoa(i+1)
 			if (onlyService == "" || onlyService == fragment) && !yield(service{fragment: fragment, endpoint: e}) {
 				return
 			}

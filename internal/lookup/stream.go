@@ -18,11 +18,12 @@ const MinClientBytesPerSecond = 16 << 10
 
 // Stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
 type Stream struct {
-	response        *echo.Response
-	control         *http.ResponseController
-	timeout         time.Duration
-	begin           func(length int) // called before the first write to decide on compression; nil: never compress
-	chunkCompressor *chunkCompressor // nil: the response is not compressed
+	response *echo.Response
+	control  *http.ResponseController
+	timeout  time.Duration
+	// begin is called before the first write, and decides whether to compress. If it is nil, the response is never compressed.
+	begin           func(length int)
+	chunkCompressor *chunkCompressor // nil if the response is not compressed
 }
 
 // NewResponseStream returns a stream that is never compressed. timeout is how long the client may take to read each piece.
@@ -54,14 +55,15 @@ func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 		if length < MinCompressBytes {
 			return
 		}
-		delete(h, "Content-Length") // also for HEAD, where the compressed length is unknown
+		// Remove the header for HEAD too, because the compressed length is unknown.
+		delete(h, "Content-Length")
 		if r.Method != http.MethodHead {
 			w.chunkCompressor = s.newChunkCompressor(coding, s.Limits.Identify(r))
 		}
 		if w.chunkCompressor != nil {
 			h["Content-Encoding"] = []string{coding}
 		}
-		w.response.WriteHeader(http.StatusOK) // commit now, so that a later error aborts the connection
+		w.response.WriteHeader(http.StatusOK) // send the headers now, so that a later error aborts the connection
 	}
 	return w
 }

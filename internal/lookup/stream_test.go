@@ -64,7 +64,7 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 		name      string
 		bytes     int
 		readTime  time.Duration // per piece
-		nodePause time.Duration // after compressing each piece; 0 means no compression
+		nodePause time.Duration // the node's pause after compressing each piece; 0 means no compression
 		cut       bool
 	}{
 		// A piece has 64 KiB. 29 seconds is just within wire.WriteTimeout.

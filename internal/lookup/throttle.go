@@ -14,16 +14,17 @@ import (
 //	duration of the step × number of other bulk requests × lag / lagUnit
 type Throttle struct {
 	InFlight func() int64 // the number of bulk requests in flight
-	lag      atomic.Int64 // in nanoseconds; rises at once, and falls by a quarter with each sample
-	inUse    atomic.Bool  // lag was read since the last sample
-	closed   <-chan struct{}
+	// lag is the scheduler lag in nanoseconds. It rises at once, but falls only by a quarter with each sample.
+	lag    atomic.Int64
+	inUse  atomic.Bool // true if the lag field was read since the last sample
+	closed <-chan struct{}
 }
 
 const (
 	sampleInterval     = 10 * time.Millisecond
-	idleSampleInterval = 10 * sampleInterval // while there is no bulk work, so that an idle node wakes up less often
+	idleSampleInterval = 10 * sampleInterval // used while there is no bulk work, so that an idle node wakes less often
 	lagUnit            = time.Millisecond    // a smaller lag causes no pause
-	maxCompetitors     = 20                  // caps the number of other requests in the formula
+	maxCompetitors     = 20                  // caps the number of other requests in Throttle's formula
 	maxPause           = time.Second
 )
 

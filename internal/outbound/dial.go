@@ -14,8 +14,10 @@ import (
 // switched off would use up every request's timeout. Here the attempts overlap, as in RFC 8305.
 
 const (
-	attemptDelay = 250 * time.Millisecond  // how long to wait for one address before also dialling the next
-	avoidedDelay = 1500 * time.Millisecond // replaces attemptDelay if the next address failed recently: it may connect, then fail again
+	attemptDelay = 250 * time.Millisecond // how long to wait for one address before also dialling the next
+	// avoidedDelay replaces attemptDelay if the next address has failed recently. Such an address may accept the connection, and
+	// then fail again.
+	avoidedDelay = 1500 * time.Millisecond
 )
 
 // Dial opens a connection. Only a TestMain may replace it. Tests use an in-memory network, as real sockets block virtual time.

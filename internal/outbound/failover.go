@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	avoidFor = time.Minute // after an address fails, new connections prefer the host's other addresses for this long
+	// avoidFor is how long new connections prefer a host's other addresses after one address fails.
+	avoidFor = time.Minute
 
 	// reconnectAfter is how old a connection pool must be before a repeated failure of the same address replaces it. Without this
 	// delay, an overloaded server would get a new TLS handshake for each 503.

@@ -19,7 +19,8 @@ import (
 // A lane is one connection to a host. Each lane has its own http.Transport, which closes the connection when it is idle.
 
 const (
-	maxLanes = 32 // per host and pool; the manual tells operators to allow 256 connections per client
+	// maxLanes limits the lanes for each host in a pool. The manual tells operators to allow 256 connections per client.
+	maxLanes = 32
 
 	// A request opens a new lane only if every open lane's load is at least laneLoad, and the total load is at least spreadLoad.
 	// These thresholds keep the few requests of one lookup or command on one lane, because a new connection costs two round

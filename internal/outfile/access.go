@@ -27,5 +27,5 @@ func (d *PendingFile) inheritAccess(path string) {
 	if !fileowner.TryCopyOwnership(d.file, old) || copyACL(d.file, path) != nil {
 		mode &^= 0o070
 	}
-	_ = d.file.Chmod(mode) // some file systems have no modes
+	_ = d.file.Chmod(mode) // ignore errors, because some file systems have no modes
 }

@@ -20,7 +20,9 @@ func (e FileNameError) Unwrap() error { return e.error }
 type DownloadDir struct {
 	*os.Root
 
-	naming sync.Mutex // makes check-then-rename atomic; a file system may treat two different names as equal
+	// naming makes the check for an existing file and the rename one atomic step. One lock covers all names, because a file
+	// system may treat two different names as equal.
+	naming sync.Mutex
 }
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. If a power

@@ -27,7 +27,7 @@ type Disk struct {
 	mu      sync.Mutex
 	err     error         // the latest write error; nil while the disk works
 	damage  error         // the first damaged file that a read found; never cleared
-	failing chan struct{} // closed when err is set, replaced when err is cleared
+	failing chan struct{} // closed when err is set; replaced by a new channel when err is cleared
 	closed  chan struct{} // closed when the store closes; aborts all retries
 	waiting int           // number of operations that wait for space
 

@@ -37,7 +37,9 @@ func Watch[T any](path string, load func() (T, error)) (*WatchedFile[T], error) 
 	w := &WatchedFile[T]{load: load}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		w.path = path
-		_, _ = w.changes.Changed(path) // runs before load, so that no change is missed; if the file is unreadable, load fails
+		// Record the file's state before loading it, so that no change is missed. Ignore errors, because load fails too if the
+		// file is unreadable.
+		_, _ = w.changes.Changed(path)
 	}
 
 	value, err := load()

@@ -29,10 +29,11 @@ const (
 
 // Check is the current result of one named readiness check. It passes if Problems is empty.
 type Check struct {
-	Name     string // stable, and unique in its list: operators alert on it
-	Level    Level
-	Problems []error // public, except on an organisation's server. Hide hosts and paths with errtext.AddPrivateDetails.
-	OwnAlert bool    // a dedicated metric reports these problems, so dcann_warning ignores them
+	Name  string // must be unique in its list, and must not change, because operators alert on it
+	Level Level
+	// Problems are public, except on an organisation's server. Use errtext.AddPrivateDetails to hide hosts and paths.
+	Problems []error
+	OwnAlert bool // true if a dedicated metric reports these problems; dcann_warning then ignores them
 }
 
 // Check returns a check of this level. Its problems are the errors that are not nil.

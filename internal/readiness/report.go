@@ -19,9 +19,12 @@ type Audience int
 
 // The audiences.
 const (
-	StatusOnly Audience = iota // an organisation's public listener: details would leak information about its customers
-	Public                     // any other server: one line, which says "ok, but" if there are warnings
-	Operator                   // an organisation's private listeners: one line per warning
+	// StatusOnly is for an organisation's public listener, where details would leak information about its customers.
+	StatusOnly Audience = iota
+	// Public is for any other server. The response is one line, which says "ok, but" if there are warnings.
+	Public
+	// Operator is for an organisation's private listeners. The response has one line per warning.
+	Operator
 )
 
 // Report is the JSON response of /readyz. It contains the same messages as the plain-text response on the same listener.

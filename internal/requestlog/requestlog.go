@@ -28,7 +28,7 @@ func Handler(next http.Handler, log *slog.Logger) http.Handler {
 type handler struct {
 	next    http.Handler
 	log     *slog.Logger
-	started time.Time // the time from which handler.now measures
+	started time.Time // the reference time for the now method
 
 	slowLines        LogRateLimiter
 	unavailableLines LogRateLimiter

@@ -18,7 +18,7 @@ type response struct {
 	body    *timedBody // nil without a body
 	began   time.Duration
 	begun   bool
-	id      string // empty until it is needed
+	id      string // empty until the ID is first needed
 
 	// The handler sets these fields through the functions in notes.go.
 	route        string

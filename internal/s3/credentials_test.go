@@ -35,7 +35,7 @@ type cloud struct {
 	status   atomic.Int32 // HTTP status that the agent returns
 	requests atomic.Int32 // number of requests to the agent
 	issued   atomic.Int32
-	signedBy atomic.Value // the Authorization header of the bucket's last request
+	signedBy atomic.Value // the Authorization header of the last request to the bucket
 }
 
 func newCloud(t *testing.T, status int32) *cloud {

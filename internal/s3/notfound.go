@@ -20,7 +20,8 @@ type checkedNotFound struct{ next http.RoundTripper }
 
 func (t checkedNotFound) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(r)
-	if err != nil || response.StatusCode != http.StatusNotFound || r.Method == http.MethodHead { // a HEAD has no body
+	// A response to HEAD has no body to check.
+	if err != nil || response.StatusCode != http.StatusNotFound || r.Method == http.MethodHead {
 		return response, err
 	}
 

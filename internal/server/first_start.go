@@ -34,7 +34,7 @@ func (m FirstStartMarker) ExistingPaths() []string { return m.paths.ExistingPath
 // Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
 func (m FirstStartMarker) Write(log *slog.Logger) {
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
-	if err := m.paths.Write(text); err != nil { // this can fail in a container, for example
+	if err := m.paths.Write(text); err != nil { // writing can fail, for example in a container
 		log.Info("this server cannot leave a marker beside its key, so it may not notice the loss of its data", "error", err)
 	}
 }

@@ -86,7 +86,8 @@ func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config, open 
 	}
 
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
-	detach := context.AfterFunc(ctx, stop) // during startup, stop without the shutdown delay
+	// During startup, a cancelled ctx stops the server without the shutdown delay.
+	detach := context.AfterFunc(ctx, stop)
 	defer detach()
 	h := &HTTP{Process: p, Listener: listener, Metrics: prometheus.NewRegistry(),
 		stop: stop, ready: make(chan struct{}), broken: make(chan struct{})}
@@ -96,7 +97,8 @@ func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config, open 
 	}
 
 	h.signers = signerProbe{keys: h.parts.AgentKeys, log: p.Log}
-	h.signers.probe() // before serving, so that a server without its ssh-agent never looks healthy
+	// Probe before serving, so that a server without its ssh-agent never looks healthy.
+	h.signers.probe()
 	return h, nil
 }
 

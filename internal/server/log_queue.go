@@ -28,7 +28,7 @@ type LogQueue struct {
 	changed *sync.Cond   // signalled when a line is queued or the "ended" field is set
 	direct  slog.Handler // writes straight to the output, bypassing the queue
 	lines   [][]byte
-	size    int    // size of all lines in bytes
+	size    int    // the total size of the queued lines, in bytes
 	dropped uint64 // lines lost since the start
 	ended   bool
 }
@@ -36,7 +36,7 @@ type LogQueue struct {
 // NewLogQueue starts a queue that writes to out. It also makes the process ignore SIGPIPE, so that the process does not exit if
 // the reader of the output goes away.
 func NewLogQueue(out io.Writer) *LogQueue {
-	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
+	signal.Ignore(syscall.SIGPIPE)
 	q := &LogQueue{out: out, done: make(chan struct{}), direct: slog.NewTextHandler(out, nil)}
 	q.changed = sync.NewCond(&q.mu)
 	go q.run()

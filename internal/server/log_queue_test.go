@@ -116,6 +116,6 @@ func TestLogQueueFlushTimesOut(t *testing.T) {
 		q := NewLogQueue(r)
 		q.Logger(textHandler).Info("last words")
 		q.Close()
-		close(r.reads) // a real process would have exited by now
+		close(r.reads) // unblock the queue's goroutine; a real process would have exited by now
 	})
 }

@@ -34,7 +34,8 @@ func (a Addresses) Write(path string) error {
 		return err
 	}
 
-	err = durable.WriteVia(unfinished(path), path, bytes.NewReader(append(text, '\n')), 0o644) // other users may poll the file
+	// The file is world-readable, because other users may poll it.
+	err = durable.WriteVia(unfinished(path), path, bytes.NewReader(append(text, '\n')), 0o644)
 	if err != nil {
 		return fmt.Errorf("--ready-file: %w", err)
 	}

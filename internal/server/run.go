@@ -45,12 +45,15 @@ type Process struct {
 	// On shutdown, the server drains for the Delay period, and then waits up to the Grace period for in-flight requests.
 	Delay, Grace time.Duration
 
-	Ballast      int   // size of the GC ballast in bytes, which makes collections rarer
-	WaitsForDisk bool  // requests read from a large store, so raise GOMAXPROCS on small machines
+	Ballast int // the size in bytes of a ballast that makes garbage collections rarer
+	// WaitsForDisk is true if requests read from a large store. GOMAXPROCS is then raised on small machines.
+	WaitsForDisk bool
 	MemoryLimit  int64 // in bytes, or 0 for none; set by Run before it opens the server
 
-	NotifyRequired   bool // systemd expects notifications: startup fails without them, and a broken server exits sooner
-	NotifyReadyEarly bool // send READY=1 once the server is open, instead of with the ready file
+	// NotifyRequired is true if systemd expects notifications. Startup then fails if they cannot be sent, and a broken server
+	// exits sooner.
+	NotifyRequired   bool
+	NotifyReadyEarly bool // send READY=1 as soon as the server is open, not when the ready file is written
 
 	OnReady func(Addresses) // called once the ready file is written
 	Exit    func()          // terminates the process
@@ -68,7 +71,8 @@ const (
 // another running server.
 func Run(ctx context.Context, p *Process, open func(context.Context) (Server, error)) error {
 	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP) // never undone, so that SIGHUP cannot kill a server during shutdown
+	// This handler is never removed, so that SIGHUP cannot kill a server during shutdown.
+	signal.Notify(hangups, syscall.SIGHUP)
 	manager, err := newNotifier(p.Env)
 	if err != nil && p.NotifyRequired {
 		return errtag.UsageError{Err: err}
@@ -95,7 +99,8 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	case err != nil:
 		return err
 	}
-	brokenLimit := limit // allow the full time, because an auditor that stops on a finding must flush its state
+	// By default, a broken server gets the full time to stop, because an auditor that stops on a finding must flush its state.
+	brokenLimit := limit
 	if p.NotifyRequired {
 		brokenLimit = p.Grace + brokenGrace
 	}
@@ -106,7 +111,8 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	supervision.Go(func() { manager.PingWatchdog(ctx, s.Alive) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
-		stop(unannounced) // without a ready file, nobody would learn that the server is ready
+		// Stop if the ready file could not be written, because nobody would learn that the server is ready.
+		stop(unannounced)
 		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
 
@@ -134,7 +140,8 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 			s.Reload()
 		case <-ready:
 			ready = nil
-			p.overlapDiskWaits() // not earlier: more threads slow down loading the state
+			// Add threads only now, because they would have slowed down loading the state.
+			p.overlapDiskWaits()
 			addresses := s.Addresses()
 			if err := addresses.Write(p.ReadyFile); err != nil {
 				return err
@@ -156,7 +163,7 @@ func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit t
 	select {
 	case <-time.After(limit):
 		p.Log.Error("the server cannot shut down, most likely because its disk hangs: the process is ended",
-			"stopped_by", context.Cause(ctx)) // after Exit, the command cannot print the cause
+			"stopped_by", context.Cause(ctx)) // log the cause now, because the command cannot print it after Exit
 		p.Exit()
 	case <-ended:
 	}

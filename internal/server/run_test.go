@@ -31,7 +31,8 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 		name, hangs string
 		fails       bool // a job fails, and the server gets no stop signal
 		watched     bool
-		takes, want time.Duration // how long the step blocks, and when Exit is expected (0: never)
+		// takes is how long the step blocks. want is when Exit is expected, or 0 for never.
+		takes, want time.Duration
 	}{
 		{name: "opening", hangs: "open", takes: time.Hour, want: afterStop},
 		{name: "a job", hangs: "run", takes: time.Hour, want: afterStop},

@@ -23,7 +23,7 @@ const (
 
 // ServerClock estimates a server's time from its latest response. The zero value is ready to use. It is safe for concurrent use.
 type ServerClock struct {
-	ahead atomic.Pointer[time.Duration] // server time minus time.Now; nil before the first response
+	ahead atomic.Pointer[time.Duration] // the server's time minus the local time; nil before the first response
 }
 
 // UpdateFromResponse updates the estimate from the headers of a response that has just arrived. sentAt is the time at which the

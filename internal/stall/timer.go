@@ -8,7 +8,7 @@ import (
 // timer runs a function at most once, on a goroutine that its owner waits for.
 type timer struct {
 	delay    time.Duration
-	panicked chan any // when the function ends, receives its panic value or nil
+	panicked chan any // receives the function's panic value, or nil, when the function ends
 
 	mu    sync.Mutex
 	clock *time.Timer

@@ -65,7 +65,8 @@ func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (R
 	}
 
 	lock := flock.New(path+lockSuffix(), flock.SetFlag(fileowner.LockFileOpenFlags))
-	if locked, err := lock.TryLock(); !locked && err == nil { // errors are ignored: the file system may lack locks
+	// Ignore errors, because the file system may not support locks.
+	if locked, err := lock.TryLock(); !locked && err == nil {
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
 
@@ -74,7 +75,8 @@ func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (R
 	if o.file, err = os.OpenFile(path+".partial", fileowner.LockFileOpenFlags, 0o600); err != nil {
 		return nil, errors.Join(fileowner.ExplainOpenError(path+".partial", err), o.unlock())
 	}
-	fileowner.ChownToDirOwner(o.file.Name()) // so that a trial run as root does not break the job's later runs
+	// Give the file to the directory's owner, so that a trial run as root does not break the job's later runs.
+	fileowner.ChownToDirOwner(o.file.Name())
 
 	if err := o.resume(taskDescription, nextRow); err != nil {
 		return nil, errors.Join(err, o.file.Close(), o.unlock())

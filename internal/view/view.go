@@ -23,9 +23,11 @@ type Record struct {
 	Created, Updated registry.Millis
 	FinalAt          registry.Millis // until this time, a recovery can undo recent operations; 0 if none can be undone
 
-	Version     registry.OpID // operation that created this version; the head, unless an older version was requested
-	VersionSeq  uint64
-	ByTime      bool // the version was selected by timestamp; the accreditation may have differed at that time
+	// Version is the operation that created the version shown. It equals Head, unless an older version was requested.
+	Version    registry.OpID
+	VersionSeq uint64
+	// ByTime is true if the version was selected by timestamp. The accreditation may have been different at that time.
+	ByTime      bool
 	VersionTime registry.Millis
 	NextVersion registry.OpID   // operation after Version; empty if Version is the head
 	NextUpdate  registry.Millis // registry time of NextVersion
@@ -55,12 +57,14 @@ type Record struct {
 
 // Proof holds the data that a resolver adds to a Record built from a verified proof.
 type Proof struct {
-	JSON    []byte // an encoded wire.Proof
-	AsOf    registry.Millis
-	Stale   bool        // the registry is unreachable, so this is an earlier, cached result
-	Current func() bool // reports whether a cached copy of the view may still be used; it replaces Record.Stamp
+	JSON  []byte // an encoded wire.Proof
+	AsOf  registry.Millis
+	Stale bool // the registry is unreachable, so this is an earlier, cached result
+	// Current reports whether a cached copy of the view may still be used. It takes the place of Record.Stamp.
+	Current func() bool
 
-	Incomplete registry.Withheld // why the view is incomplete, if it is; sent as wire.DocumentMetadata.Incomplete
+	// Incomplete is set if the view is incomplete, and gives the reason. It is sent as wire.DocumentMetadata.Incomplete.
+	Incomplete registry.Withheld
 
 	LastEndpoints []registry.Endpoint // set for a deactivated organisation
 	Watch         []string            // see resolver.Result.Watch
@@ -72,14 +76,16 @@ type Strand struct {
 	registry.Disclosure
 	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
 	Withheld   registry.Withheld         // reason why Endpoints is empty
-	Endpoints  []registry.Endpoint       // the provider's endpoints; shared, so read-only; see registry.Strand.Endpoint
+	// Endpoints are the provider's endpoints. The slice is shared, so it must not be modified. See registry.Strand.Endpoint.
+	Endpoints []registry.Endpoint
 }
 
 // Organisation holds an organisation's current effective status, and its Record as of the view's version.
 type Organisation struct {
 	OrgStatus registry.OrgStatus
-	Epoch     uint64          // rises when the legal identity changes, as in a sale, which ends the existing grants
-	Since     registry.Millis // when OrgStatus began
-	Reason    string
-	Record    *registry.Record
+	// Epoch rises when the organisation's legal identity changes, for example in a sale. A new epoch ends the existing grants.
+	Epoch  uint64
+	Since  registry.Millis // when OrgStatus began
+	Reason string
+	Record *registry.Record
 }

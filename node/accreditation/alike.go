@@ -29,7 +29,8 @@ func (a LookAlike) String() string {
 }
 
 const (
-	maxAlike = 5 // look-alikes per entry; without a limit, n equal names would give n² results
+	// maxAlike limits the look-alikes per entry. Without a limit, n equal names would give n² results.
+	maxAlike = 5
 
 	// Two names that differ in one letter also match, if their length in letters is in this range. Shorter names are often that
 	// similar by chance, and longer names would bloat the index.
@@ -69,7 +70,8 @@ func keysOf(e *Entry) []string {
 
 // plainName reduces a name to its letters and digits, without its legal form. Letters that look like Latin ones become Latin.
 func plainName(name string) string {
-	name = strings.Map(asLatin, names.FoldForSearch(strings.Map(asLatin, norm.NFKC.String(name)))) // folding changes some letters' shapes
+	// Apply asLatin both before and after folding, because folding changes the shapes of some letters.
+	name = strings.Map(asLatin, names.FoldForSearch(strings.Map(asLatin, norm.NFKC.String(name))))
 	words := strings.FieldsFunc(strings.ReplaceAll(name, ".", ""), func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) })
 	return strings.Join(names.WithoutLegalForm(words), "")
 }

@@ -24,7 +24,7 @@ type Application struct {
 	Head          *registry.Operation // the newest operation, or an update that the organisation handed to the operator
 	Accreditation wire.AccreditationStatus
 
-	handedIn   bool               // the registry does not have Head yet
+	handedIn   bool               // true if Head was handed to the operator, and the registry does not have it yet
 	updated    wire.Time          // when the registry accepted the organisation's newest operation
 	uses       []registry.Purpose // the uses that are currently accredited
 	accredited *registry.Record   // the last accredited record; nil if there is none, or if it could not be fetched
@@ -238,7 +238,7 @@ func (p *Application) MayBeSold() bool {
 	switch {
 	case p.accredited != nil:
 		return !sameLegalIdentity(p.accredited, p.Head.Record)
-	case p.unknown == nil: // it has never been accredited
+	case p.unknown == nil: // the organisation has never been accredited
 		return false
 	case p.Accreditation.Status == registry.OrgActive: // an active organisation's current record is accredited
 		return !sameLegalIdentity(p.records[len(p.records)-1], p.Head.Record)

@@ -36,7 +36,7 @@ func (v Verdict) Valid() bool { return v == Approved || v == Declined || v == Do
 // Decision is a verdict, together with the state of the application that the operator reviewed.
 type Decision struct {
 	Verdict       Verdict                  `json:"verdict"`
-	Operation     string                   `json:"operation"` // the head operation; the signed status includes its hash
+	Operation     string                   `json:"operation"` // the organisation's newest operation; the signed status includes its hash
 	Accreditation wire.AccreditationStatus `json:"standing"`
 	Epoch         uint64                   `json:"epoch"`
 	Reason        string                   `json:"reason,omitzero"` // public: it is copied into the status
@@ -129,7 +129,7 @@ const (
 
 // Limits on a decision's unsigned text, so that this text cannot push the signed details off the screen.
 const (
-	maxWarnings = 20  // per decision; the checks produce fewer
+	maxWarnings = 20  // the limit per decision; the checks never produce this many
 	maxChanges  = 20  // per decision
 	maxShown    = 500 // characters per warning, change or note
 )
@@ -295,7 +295,7 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // d.Accreditation is unverified, and may overstate the current epoch
+	} else if d.Epoch > 1 { // warn anyway: d.Accreditation is unverified, and may overstate the current epoch
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all

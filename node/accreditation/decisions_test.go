@@ -42,7 +42,7 @@ func TestSigningPromptShowsDetailsAndWarnings(t *testing.T) {
 	active := applicationOf(t, "Shop", 1)
 	active.Accreditation.Status = registry.OrgActive
 	active.records = []*registry.Record{active.Head.Record}
-	active.unknown = io.EOF // any error: its last accreditation could not be fetched
+	active.unknown = io.EOF // any error means that the last accredited record could not be fetched
 	reasoned := applicationOf(t, "Shop", 0).NewDecision(Approved, 0, nil)
 	reasoned.Reason = "see https://certified@state.example"
 	declined := applicationOf(t, "Shop", 0).NewDecision(Declined, 0, nil)

@@ -48,7 +48,7 @@ const (
 type DomainCheck struct {
 	Result  string `json:"result"`
 	Detail  string `json:"detail,omitzero"`  // why the domain is not confirmed
-	Contact string `json:"contact,omitzero"` // the file's contact, if confirmed
+	Contact string `json:"contact,omitzero"` // the contact from the domain's file; set only if the domain is confirmed
 
 	// ContactDetail names a malformed line of the file, if the domain is confirmed but no contact was found.
 	ContactDetail string `json:"contactDetail,omitzero"`
@@ -115,7 +115,7 @@ func (d *DomainChecker) Check(ctx context.Context, entries []*Entry, onResult fu
 			return nil
 		})
 	}
-	_ = work.Wait() // no function returns an error
+	_ = work.Wait() // none of the goroutines returns an error
 }
 
 // CheckAndStoreResults is like Check, but stores each result in its entry.

@@ -21,7 +21,8 @@ const maxContact = 254
 type domainFile struct {
 	listed  map[registry.ID]bool
 	contact string
-	wrong   int // the number of the first line that is neither an identifier nor a contact, or 0
+	// wrong is the number of the first line that is neither an identifier nor a contact. It is 0 if there is no such line.
+	wrong int
 }
 
 // parseDomainFile accepts an identifier only if it is alone on its line, apart from a comment. It rejects HTML, because many web

@@ -76,7 +76,7 @@ func TestContactIsParsedFromDomainFile(t *testing.T) {
 		// A contact is dropped if it has a control character or is too long, or if the file does not list the applicant.
 		"ID\ncontact: a\x1b[2Jb":                   "",
 		"ID\ncontact: " + strings.Repeat("a", 300): "",
-		"contact: owner@b.example":                 "", // does not list the applicant
+		"contact: owner@b.example":                 "", // this file does not list the applicant
 	} {
 		file, err := parseDomainFile([]byte(strings.Replace(saved, "ID", string(id), 1)))
 		if got := file.check(id, "", err).Contact; got != want {

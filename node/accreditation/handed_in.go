@@ -115,7 +115,8 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	}
 
 	at := agreedTime(update)
-	if walletdir.OperationRetiresKey(update.Content) { // this update must not arrive early, and registryTime has only whole seconds
+	// An update that retires a key must not arrive early. Add a margin, because registryTime has only whole seconds.
+	if walletdir.OperationRetiresKey(update.Content) {
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {
@@ -161,7 +162,8 @@ func sleepUntil(ctx context.Context, c *client.Client, at time.Time) error {
 			return nil
 		}
 
-		if !timeutil.Sleep(ctx, min(left, time.Minute)) { // short sleeps, because timers stop while the machine is suspended
+		// Sleep in short steps, because timers stop while the machine is suspended.
+		if !timeutil.Sleep(ctx, min(left, time.Minute)) {
 			return errors.New("interrupted before the agreed time: nothing was sent")
 		}
 	}

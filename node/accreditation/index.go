@@ -13,7 +13,7 @@ import (
 type LookAlikeIndex struct {
 	listed   keyTable
 	newer    keyTable             // the entries passed to WithOverrides
-	replaced map[registry.ID]bool // the organisations that those entries override
+	replaced map[registry.ID]bool // the organisations that have an entry in the "newer" table
 }
 
 // NewLookAlikeIndex indexes the entries. Lookups return applicants last, so that a flood of applications cannot hide the

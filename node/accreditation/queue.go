@@ -19,9 +19,9 @@ import (
 
 // The values of Entry.Waits: the reasons why an organisation is in the operator's queue.
 const (
-	QueuedAsNew     = "new"     // it has never had a status, or has changed its record after a decline
-	QueuedAsChanged = "changed" // its name, LEI, jurisdiction, roles or domain have changed
-	QueuedForUses   = "uses"    // it is active, and has added or changed a use
+	QueuedAsNew     = "new"     // the organisation has never had a status, or has changed its record after a decline
+	QueuedAsChanged = "changed" // the organisation's name, LEI, jurisdiction, roles or domain have changed
+	QueuedForUses   = "uses"    // the organisation is active, and has added or changed a use
 )
 
 // Entry is an organisation from the registry's list, with the results of the domain and look-alike checks. The list is not

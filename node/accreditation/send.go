@@ -19,7 +19,7 @@ import (
 const (
 	Accredited        = "accredited"
 	AlreadyAccredited = "already-accredited"
-	AwaitingSignature = "prepared" // written to a file for "dcann sign"
+	AwaitingSignature = "prepared" // the decision was written to a file for "dcann sign"
 	Refused           = "refused"
 	NoResponse        = "unanswered" // the result is unknown; send again to find out
 )

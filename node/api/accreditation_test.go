@@ -45,7 +45,7 @@ func TestDIDMetadataAndJWKSReflectAccreditationStatus(t *testing.T) {
 		vault := b.home.organisation("Vault", "https://a.example/")
 		expect := func(status registry.OrgStatus, epoch uint64) {
 			t.Helper()
-			time.Sleep(time.Second) // so that the next status has a new iat
+			time.Sleep(time.Second) // wait, so that the next status has a new iat
 			want := &wire.Accreditation{Status: status, Epoch: epoch, Roles: vault.record.Roles}
 			for _, a := range b.askBoth(t, vault.id, wire.PathIdentifiers+string(vault.id)) {
 				if got := answeredMetadata(t, a).Accreditation; !reflect.DeepEqual(got, want) {
@@ -70,7 +70,8 @@ func TestDIDMetadataAndJWKSReflectAccreditationStatus(t *testing.T) {
 			for _, a := range b.askBoth(t, vault.id, jwksPath(vault.id)) {
 				wantKeys(t, a, vault.id, keys...)
 			}
-			for _, a := range b.askBoth(t, vault.id, wire.RecordPath(vault.id)) { // the record keeps its keys, to verify old receipts
+			// The record keeps its keys, so that old receipts can be verified.
+			for _, a := range b.askBoth(t, vault.id, wire.RecordPath(vault.id)) {
 				expectText(t, a, string(vault.record.Keys[0].Key), true)
 			}
 		}

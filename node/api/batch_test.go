@@ -276,7 +276,7 @@ func TestOversizedBatchIsRejected(t *testing.T) {
 		}
 
 		req.Header.Set("Content-Type", wire.TypeNDJSON)
-		if res, err := f.client.Do(req); err == nil { // the server may also close the connection
+		if res, err := f.client.Do(req); err == nil { // an error is fine too: the server may close the connection
 			defer res.Body.Close()
 			if res.StatusCode != http.StatusRequestEntityTooLarge {
 				t.Errorf("endless body: got status %d, want 413", res.StatusCode)

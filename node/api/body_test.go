@@ -126,7 +126,7 @@ func TestSlowRequestBodyTimesOut(t *testing.T) {
 		for _, c := range []struct {
 			what      string
 			server    *fixture
-			chunkSize int // bytes every 10 ms; 0 stalls
+			chunkSize int // the bytes sent every 10 ms; with 0, the body stalls
 		}{
 			{"silence", f, 0}, {"dripping", f, 1}, {"no end", shortTimeout, 100},
 		} {

@@ -134,12 +134,13 @@ func (s proofHandlers) renderBundles(
 
 	// The client's rate limit is charged one request for every wire.ScanCost log entries that were read.
 	read := 0
-	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+	// The charge applies even if the client has disconnected.
+	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }()
 
 	err := s.state.Log().ForEachBundle(ctx, ids, policyFrom, lookup.EntriesPerRenderStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof failed or exceeds one render step; the client must request it separately
+		case b == nil: // the proof failed, or is too large for one render step, so the client must request it separately
 			line = []byte("{}")
 			read += lookup.EntriesPerRenderStep
 		case b.Record == nil: // the policy

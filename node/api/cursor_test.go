@@ -36,7 +36,7 @@ func TestEventCursorIsValidatedAcrossRestores(t *testing.T) {
 	for name, c := range map[string]struct {
 		history   state.Timelines
 		after     string
-		accepted  string // the cursor after which events continue; empty if it is rejected
+		accepted  string // the cursor after which events continue; empty if the request's cursor is rejected
 		suggested string // the cursor that the error suggests
 		detail    string
 	}{

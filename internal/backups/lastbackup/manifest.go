@@ -53,7 +53,8 @@ func (m *Manifest) Add(name string, size uint64) error {
 		return err
 	}
 
-	_, err = fmt.Fprintf(file, "\n%s %d", name, size) // a leading newline keeps a torn line from corrupting this one
+	// Begin with a newline, so that a partly written earlier line cannot corrupt this one.
+	_, err = fmt.Fprintf(file, "\n%s %d", name, size)
 	return errors.Join(err, file.Sync(), file.Close())
 }
 

@@ -30,7 +30,9 @@ func New(memoryLimitBytes int64) (*Group, error) {
 		return nil, fmt.Errorf("a memory limit needs Linux: %w", err)
 	}
 
-	parent := mount // in cgroup v2, our own group cannot limit its children, because it has processes
+	// Create the group at the top level. In cgroup v2, this process's own group cannot limit its children, because it contains
+	// processes.
+	parent := mount
 	limitFile := "memory.max"
 	swapFile := "memory.swap.max"
 	if found := memoryV1.FindSubmatch(own); found != nil {
@@ -60,7 +62,8 @@ func New(memoryLimitBytes int64) (*Group, error) {
 // root, so the kernel refuses to enable the controller while that group has processes. enableMemory then moves the processes to a
 // leaf group.
 func enableMemory(dir string) error {
-	const attempts = 10 // a process that forks during the move can leave its child behind
+	// Try several times, because a process that forks during the move can leave its child behind.
+	const attempts = 10
 	for range attempts {
 		err := write(dir, "cgroup.subtree_control", "+memory")
 		if !errors.Is(err, syscall.EBUSY) {

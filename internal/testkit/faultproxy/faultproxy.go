@@ -49,7 +49,7 @@ type Rule struct {
 	Fault   Fault
 	Match   func(*http.Request) bool // nil matches all
 	Skip    int                      // number of matching requests to forward before the fault
-	Lasting bool                     // once triggered, the fault applies to all requests, matching or not
+	Lasting bool                     // once the fault is triggered, it applies even to requests that do not match
 }
 
 // Proxy applies one Rule to all its handlers. The zero Proxy forwards every request. It is safe for concurrent use.

@@ -109,8 +109,8 @@ type ViolationKind string
 // The kinds of violation.
 const (
 	NotLinearizable  ViolationKind = "not linearizable"   // the writes contradict each other
-	StaleRead        ViolationKind = "stale linearizable" // linearizable only if the reads are removed
-	FalseRefusal     ViolationKind = "false refusal"      // linearizable only if the rejections are removed
+	StaleRead        ViolationKind = "stale linearizable" // the history is linearizable only without its reads
+	FalseRefusal     ViolationKind = "false refusal"      // the history is linearizable only without its rejections
 	OwnWriteGone     ViolationKind = "own write vanished" // a read misses a write that min_index covers
 	StalerThanStated ViolationKind = "staler than stated" // a read is staler than its Dcann-Staleness header says
 	TooStale         ViolationKind = "bounded over 5 s"   // a bounded read is too stale, or a read omits its staleness
@@ -118,7 +118,7 @@ const (
 	AckedWriteLost   ViolationKind = "acknowledged, lost" // at the end, a node lacks an acknowledged operation
 	StatesDiffer     ViolationKind = "states differ"      // at the end, the nodes hold different states
 	InvalidResponse  ViolationKind = "broken answer"      // status 500, or another response that no node may give
-	NoRecovery       ViolationKind = "no recovery"        // not healthy after all faults were repaired
+	NoRecovery       ViolationKind = "no recovery"        // the cluster is not healthy after all faults were repaired
 	Crashed          ViolationKind = "crash of a node"    // a panic, a fatal error or a data race
 	UnreadableLog    ViolationKind = "unreadable log"     // a server log line that a JSON pipeline would reject
 	ForeignData      ViolationKind = "foreign data taken" // a node ran on the data of another node

@@ -21,7 +21,7 @@ func (c chain) head() byte { return c[len(c)-1] }
 type (
 	in struct {
 		action   RequestKind
-		op, prev byte // operation numbers, or the constant none
+		op, prev byte // each is an operation number, or the constant "none"
 	}
 	out struct {
 		outcome Outcome
@@ -72,7 +72,8 @@ func submit(s chain, i in, o out) (bool, chain) {
 
 	switch o.outcome {
 	case Unknown:
-		return true, after // a write that never took effect can be linearized last
+		// Assume that the write took effect. If it never did, the checker can linearize it last.
+		return true, after
 	case OK:
 		return known || fits, after
 	}

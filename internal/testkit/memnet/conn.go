@@ -125,7 +125,8 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		if fits == 0 { // after a partial write, check again first: a closed reader would never end this wait
+		// After a partial write, go round the loop again before waiting. If the reader has closed, nothing would end the wait.
+		if fits == 0 {
 			p.changed.Wait()
 		}
 	}

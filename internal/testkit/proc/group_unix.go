@@ -50,7 +50,8 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 // would keep a killed child from exiting, such as a frozen disk.
 func RunCommandAtExit(command ...string) (cancel func(), err error) {
 	waiter := exec.Command("/bin/sh", append([]string{"-c", `read _; exec "$@"`, "sh"}, command...)...)
-	waiter.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it must survive a signal to the caller's group
+	// Give the waiter its own process group, so that it survives a signal to the caller's group.
+	waiter.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if _, err := waiter.StdinPipe(); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 // stopped.
 func (p *Process) ProcStatFields() ([]string, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.Pid()))
-	afterName := text[bytes.LastIndexByte(text, ')')+1:] // the name may hold any character
+	afterName := text[bytes.LastIndexByte(text, ')')+1:] // find the last ')', because the process name may contain any character
 	return strings.Fields(string(afterName)), err
 }
 

@@ -40,7 +40,7 @@ type Registry struct {
 	subjects map[merkle.Key]subject
 
 	country   registry.Country
-	customers map[registry.ID]registry.Disclosure // the strands of the passports from AddCustomer
+	customers map[registry.ID]registry.Disclosure // the strands of the passports that AddCustomer created
 }
 
 type subject struct {

@@ -81,7 +81,8 @@ func (v Snapshot) Tile(t merkle.Tile) ([]byte, error) {
 
 // WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at the given size.
 func (v Snapshot) WitnessRequest(oldSize int64) wire.AddCheckpoint {
-	p, _ := v.Prefix(oldSize, v) // fails if oldSize is 0 or exceeds the log's size; no proof exists then
+	// Prefix fails if oldSize is 0 or exceeds the log's size. In both cases, the request has no proof.
+	p, _ := v.Prefix(oldSize, v)
 	return wire.AddCheckpoint{Old: oldSize, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 

@@ -11,7 +11,8 @@ type Gate struct {
 	Line        string // the command line that starts the gate
 	Readyz      string
 	Vault, Shop string
-	Revocable   string // ID of the grant in the file first.grant; a second grant is in second.grant
+	// Revocable is the ID of the grant in the file first.grant. The file second.grant holds a second grant.
+	Revocable string
 }
 
 // ReplaceIPWithLocalhost replaces 127.0.0.1 in address with "localhost", because that is the form that a test country's records

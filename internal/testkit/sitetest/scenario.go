@@ -16,7 +16,7 @@ import (
 // commands, use NewServer, and call T.Fatal.
 type Scenario struct {
 	*Site
-	Ctx  context.Context // cancelled with the first failure as its cause
+	Ctx  context.Context // cancelled at the first failure, which becomes the context's cause
 	Work sync.WaitGroup  // the scenario's goroutines
 
 	fail context.CancelCauseFunc

@@ -28,14 +28,14 @@ const Timeout = 2 * time.Minute
 // the test instead.
 type Site struct {
 	T              testing.TB
-	Dir            string // kept short, because it contains Unix sockets
+	Dir            string // the path is kept short, because the directory contains Unix sockets
 	Program        string // path of the dcann binary that the next command runs
 	Env            []string
-	Prefix         []string      // wrapper command before the program, for example to enter a namespace
+	Prefix         []string      // a command that wraps the program, for example to enter a namespace
 	CommandTimeout time.Duration // a command is killed after this time
 	Accreditation  string        // the accreditation key file that Accredit uses
 
-	Running    map[string]*Process // by the names given to StartServer
+	Running    map[string]*Process // keyed by the names given to StartServer
 	Addresses  []string            // all addresses that the site has reserved
 	Registries map[string]string   // the URL of each country's first node
 

@@ -30,7 +30,7 @@ func (r *row) unapproved() *note {
 			if slices.ContainsFunc(n.Uses, accredited) {
 				return &n
 			}
-		case accreditation.IsApplicant(n.Accreditation) || n.matchesIdentityOf(&r.Entry): // skips a change that was reverted
+		case accreditation.IsApplicant(n.Accreditation) || n.matchesIdentityOf(&r.Entry): // ignores a change that was later reverted
 			return &n
 		}
 	}

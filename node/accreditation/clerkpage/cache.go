@@ -13,9 +13,12 @@ import (
 // A scan reads all organisations of the registry, which takes a minute in a large country. Requests therefore share a cached
 // list.
 const (
-	listLife    = time.Minute     // the minimum time for which a list is cached
-	lifePerScan = 10              // a list is also cached for at least this many times its scan's duration
-	quickScan   = 2 * time.Second // a request waits for an expired list's refresh only if scans take less than this
+	listLife = time.Minute // the minimum time for which a list is cached
+	// lifePerScan extends the caching of a slow list. The list is cached for at least this many times as long as its scan took.
+	lifePerScan = 10
+	// quickScan is the duration below which a scan counts as quick. A request waits for an expired list to be refreshed only if
+	// scans are quick.
+	quickScan = 2 * time.Second
 )
 
 // listCache caches the registry's list of organisations. Only requests start scans, so an idle page costs the registry nothing.
@@ -87,7 +90,7 @@ func (c *listCache) fresh(ctx context.Context) (*listing, error) {
 func (c *listCache) requestLocked() *scan {
 	if c.next == nil {
 		c.next = &scan{done: make(chan struct{}), opened: map[registry.ID]*accreditation.Entry{}}
-		c.requested <- struct{}{} // never blocks: c.run receives the signal before it clears c.next
+		c.requested <- struct{}{} // never blocks, because c.run receives each signal before it clears c.next
 	}
 	return c.next
 }
@@ -131,7 +134,7 @@ type listStatus struct {
 	Began      time.Time
 	Age        time.Duration
 	Refreshing bool
-	Failure    error // the error of a later scan, if it failed
+	Failure    error // set if a later scan has failed
 }
 
 func (c *listCache) status(l *listing) listStatus {

@@ -92,7 +92,8 @@ func (d *Server) Serve(ctx context.Context, l net.Listener, log *slog.Logger) er
 	})
 	work.Go(func() error {
 		d.checks.run(ctx, d.cache)
-		return server.Close() // notes are on disk before their response is sent, so none is lost
+		// Closing at once loses no note, because each note is on disk before its response is sent.
+		return server.Close()
 	})
 	return work.Wait()
 }

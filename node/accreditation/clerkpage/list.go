@@ -18,7 +18,7 @@ type row struct {
 	accreditation.Entry
 	Notes []note
 
-	reopened bool // declined in the registry, but back in the queue; see setNotes
+	reopened bool // true if the organisation was declined in the registry, but is back in the queue; see setNotes
 }
 
 // Decided returns the newest note if it applies to the current application. Otherwise, if the organisation is not in the queue,
@@ -127,7 +127,8 @@ func (d *Server) currentRows(ctx context.Context) (*listing, []*row, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, rereadWait)
 	defer cancel()
-	entries, _ := accreditation.FetchEntries(ctx, d.client, sent) // best effort: the page says how old its list is
+	// Ignore errors, because the page says how old its list is.
+	entries, _ := accreditation.FetchEntries(ctx, d.client, sent)
 	for _, e := range entries {
 		l = d.cache.update(e)
 	}

@@ -17,8 +17,9 @@ type listing struct {
 	took  time.Duration // how long its scan took
 
 	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan found them
-	newer  map[registry.ID]*accreditation.Entry // opened by a clerk since the scan began, and different from the scan's version
-	index  accreditation.LookAlikeIndex
+	// newer holds the entries that a clerk has opened since the scan began, if they differ from what the scan found.
+	newer map[registry.ID]*accreditation.Entry
+	index accreditation.LookAlikeIndex
 
 	// The field "open" holds the entries that may need attention, oldest first, so that a page view need not visit the settled
 	// organisations.

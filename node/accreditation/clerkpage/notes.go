@@ -126,7 +126,8 @@ func (s notes) markSaved(rows []*row, at time.Time) error {
 			if err != nil {
 				return err
 			}
-			all[len(all)-len(r.Notes)].Saved = at // not all[0]: a clerk may have added a note since the row was read
+			// Count from the end instead of using all[0], because a clerk may have added a note since the row was read.
+			all[len(all)-len(r.Notes)].Saved = at
 			if err := putNotes(tx, r.ID, all); err != nil {
 				return err
 			}
