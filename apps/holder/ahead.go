@@ -109,7 +109,7 @@ func (ps *parties) beginProof(ctx context.Context, running *sync.WaitGroup, id r
 	if ps.proving[id] != nil {
 		return
 	}
-	at := ps.device.Client // copied, because record.open may replace Client concurrently
+	at := ps.device.Client // copy the pointer, because record.open may replace Client concurrently
 	ps.proving[id] = begin(running, func() (grant.Party, error) { return ps.prove(ctx, at, id) })
 }
 

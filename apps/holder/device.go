@@ -23,7 +23,8 @@ import (
 type Device struct {
 	Owner  walletdir.Owner
 	Wallet *wallet.Wallet // Dir, Trust, Say and Now must be set
-	Client *client.Client // for the passport's registry, with wire.Linearizable reads; Open may replace it
+	// Client connects to the passport's registry, and uses wire.Linearizable reads. Open may replace it.
+	Client *client.Client
 
 	// Transport returns the HTTP transport for an organisation's server. The organisation chooses that server's
 	// address, so it is not trusted.

@@ -35,7 +35,7 @@ type copyNote struct {
 	V    int            `json:"v"`
 	Last *ExportSummary `json:"last"`
 
-	Deleted map[string]time.Time `json:"deleted,omitempty"` // fileKey -> time at which this device deleted the file
+	Deleted map[string]time.Time `json:"deleted,omitempty"` // maps a fileKey to the time at which this device deleted the file
 }
 
 func copyNotePath(dir wallet.Dir) string { return walletdir.Path(dir, "copy.json") }
@@ -92,9 +92,9 @@ type export struct {
 	path string
 	gaps error // why the copy is incomplete
 
-	failed error // the first failure that may be temporary, so that a retry could succeed
+	failed error // the first failure that a retry might resolve
 
-	optional bool // no later step, such as a deletion, depends on the copy
+	optional bool // true if no later step, such as a deletion, depends on the copy
 }
 
 // Export writes a copy of all strands to path. It returns both a result and an error in these cases:

@@ -39,9 +39,9 @@ func (ex *Exporter) openOlder(path string) (*copyfile.Reader, error) {
 // An optional export is discarded if it is incomplete and adds nothing to the older copy.
 func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	var lack copyfile.MissingData
-	var replaced string // the archive of the older files that the new copy lacks
+	var replaced string // path of an archive with the files that only the older copy has
 	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.CheckResult, error) {
-		older, err := ex.openOlder(e.path) // open it again: another export may have replaced the file meanwhile
+		older, err := ex.openOlder(e.path) // reopen the file, because another export may have replaced it meanwhile
 		if errors.Is(err, fs.ErrNotExist) {
 			return outfile.CheckResult{Existing: outfile.Refuse}, nil
 		}

@@ -24,30 +24,36 @@ type Grant struct {
 	Vault    string      `json:"vault"`   // the provider's name in the registry
 	Strands  []string    `json:"strands"` // strand names, or the path of a strand that the wallet does not know
 	Issued   time.Time   `json:"issued,omitzero"`
-	Expires  time.Time   `json:"expires,omitzero"` // zero, like Issued, if the wallet knows only the grant's ID
-	Replaces grant.Name  `json:"replaces,omitzero"`
-	Shapes   []string    `json:"shapes,omitempty"`
-	Since    string      `json:"since,omitzero"`
+	// Expires and Issued are zero if the wallet knows only the grant's ID.
+	Expires  time.Time  `json:"expires,omitzero"`
+	Replaces grant.Name `json:"replaces,omitzero"`
+	Shapes   []string   `json:"shapes,omitempty"`
+	Since    string     `json:"since,omitzero"`
 	grant.Words
-	Shows []string `json:"shows,omitempty"` // descriptions of its identity links
+	Shows []string `json:"shows,omitempty"` // descriptions of the grant's identity links
 	Text  string   `json:"grant"`
 
 	Remaining []grant.Name `json:"remaining,omitempty"` // after a revocation: the company's remaining grants
 
-	grant    *grant.Grant
-	key      jws.Multikey // the key that signed it
-	held     string       // the status that the vault reports: see lifecycle.GrantFacts.Held
-	dropped  bool
-	revoking bool             // this device has started revoking it, now or in an earlier attempt that got no response
-	renewals []depositNote    // successors that this device has sent to the same vault
-	asked    *string          // first month of data in the approved request; "" for all months; nil if not recorded on this device
-	movable  bool             // another vault would accept a successor
-	receipts []*grant.Receipt // verified, and sorted by Seq. Until g.loaded is set, saved receipts other than the ending are absent.
+	grant   *grant.Grant
+	key     jws.Multikey // the key that signed the grant
+	held    string       // the status that the vault reports: see lifecycle.GrantFacts.Held
+	dropped bool
+	// revoking is true if this device has started to revoke the grant, either now or in an earlier attempt that got no response.
+	revoking bool
+	renewals []depositNote // successors that this device has sent to the same vault
+	// asked is the first month of data in the approved request, or "" for all months. It is nil if this device has not recorded
+	// the request.
+	asked   *string
+	movable bool // another vault would accept a successor
+	// receipts holds the verified receipts, sorted by Seq. Until loaded is true, the only saved receipt that it includes is the
+	// one that ended the grant.
+	receipts []*grant.Receipt
 	loaded   bool
-	void     []grant.Name // IDs of the receipts from its vault that have invalid signatures
+	void     []grant.Name // IDs of the vault's receipts that have invalid signatures
 
-	unreadable bool   // Grant.grant holds at most an outline: see grant_unreadable.go
-	suffix     string // its file's extension; empty means ".json"
+	unreadable bool   // if true, the grant field holds at most an outline (see grant_unreadable.go)
+	suffix     string // the extension of the grant's file. Empty means ".json".
 }
 
 // expired reports whether the grant is known to have expired.

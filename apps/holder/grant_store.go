@@ -28,7 +28,7 @@ type grantStore struct {
 	opened     bool
 	list       []*Grant
 	byName     map[grant.Name]*Grant
-	successors map[grant.Name][]*Grant // keyed by the ID of the grant that they replace
+	successors map[grant.Name][]*Grant // maps a grant's ID to the grants that replace it
 }
 
 // grantFile is the content of grants/NAME.json.
@@ -48,7 +48,7 @@ type endings []*grant.Receipt
 
 func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if dec.PeekKind() != '[' {
-		return json.UnmarshalDecode(dec, new([]string)) // not an array: accepts null, and fails for anything else
+		return json.UnmarshalDecode(dec, new([]string)) // the value is not an array, so this call fails unless the value is null
 	}
 	if _, err := dec.ReadToken(); err != nil {
 		return err

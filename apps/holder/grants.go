@@ -75,7 +75,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 		}
 	}
 
-	ask(providers) // query these first, since their listings show which moves have finished
+	ask(providers) // query these vaults first, since their listings show which moves have finished
 
 	var others, left []registry.ID
 	for _, g := range gr.store.list {

@@ -19,7 +19,8 @@ type formerFolders struct {
 	device *Device
 	record *record
 
-	left    []registry.Strand // folders that this device left using an export; it must still end their grants
+	// left lists the folders that this device moved away from by using an export. The device must still end their grants.
+	left    []registry.Strand
 	arrived []registry.Strand // folders whose move the new gate lists as finished
 	undone  []registry.Strand // folders whose addition to the passport was undone by a recovery
 }

@@ -23,7 +23,7 @@ func (dev *Device) CreateWalletAndPassport(ctx context.Context, saveSheet func(s
 	if err := dev.mayInit(dev.Owner); err != nil {
 		return err
 	}
-	who, err := dev.Client.Registry(ctx) // first, so that a wrong registry address leaves no files behind
+	who, err := dev.Client.Registry(ctx) // query the registry first, so that a wrong address leaves no files behind
 	if err != nil {
 		return err
 	}

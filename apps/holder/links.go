@@ -30,9 +30,9 @@ const (
 // IdentityLink is an identity link: an attestation about the passport's holder.
 type IdentityLink struct {
 	grant.Attested
-	Name    string    `json:"name"`   // its file name, without the extension
+	Name    string    `json:"name"`   // the link's file name, without the extension
 	By      string    `json:"by"`     // the attestor's name in the registry
-	Status  string    `json:"status"` // vault.Live, or the reason why it is invalid
+	Status  string    `json:"status"` // vault.Live, or the reason why the link is invalid
 	Expires time.Time `json:"expires"`
 
 	attestation *grant.Attestation

@@ -27,22 +27,24 @@ type copier struct {
 	guard          func(context.Context) error // fails if another device has moved the strand
 
 	swapped    bool // the passport points to the target, so the holder's changes to the target must be kept
-	onlyCopies bool // before the swap: nothing but a move has written to the target
-	unchanged  bool // after the swap: the source has been frozen since it was compared
-	late       bool // an earlier command did the swap, so a missing copy may be one that the holder deleted
+	onlyCopies bool // true if only a move has written to the target. It applies before the swap.
+	unchanged  bool // true if the source has stayed frozen since the comparison. It applies after the swap.
+	// late is true if an earlier command did the swap. If a copy is missing, the holder may then have deleted it.
+	late bool
 
-	copied map[string]version // by source file name; includes earlier attempts
-	missed []string           // source files that were listed but not found; this attempt only
-	sent   map[string]string  // digests by target file name; this attempt only
+	copied map[string]version // the versions copied in this or an earlier attempt, by source file name
+	missed []string           // source files that this attempt listed but could not find
+	sent   map[string]string  // digests of the files that this attempt sent, by target file name
 	spared map[string]bool    // stale copies that were kept and already reported
 
 	// The results of the last pass.
-	listed   []vault.Item               // the source's files
-	have     map[string]*vault.Item     // the target's files
-	trash    map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
-	damaged  []string                   // the source's files and folders that could not be copied
-	withheld []string                   // source files whose copies have disappeared from the target, and were not copied again
-	lossy    bool                       // the source may have lost files, so the target may have the only remaining copy
+	listed  []vault.Item               // the source's files
+	have    map[string]*vault.Item     // the target's files
+	trash   map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
+	damaged []string                   // the source's files and folders that could not be copied
+	// withheld lists the source files that were not copied again after their copies disappeared from the target.
+	withheld []string
+	lossy    bool // the source may have lost files, so the target may have the only remaining copy
 }
 
 // untilEqual repeats copier.pass until a pass finds no difference in names, sizes or digests.
@@ -87,7 +89,8 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 		return nil, err
 	}
 
-	return files, c.guard(ctx) // check last, to reject a listing made after another device's swap
+	// Call guard after listing, so that a listing made after another device's swap is rejected.
+	return files, c.guard(ctx)
 }
 
 func (c *copier) listTarget(ctx context.Context) error {
@@ -212,7 +215,8 @@ func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool,
 	}
 
 	outdatedCopy := there == was && !c.lossy
-	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // if f's digest matches only the listing, the copy is corrupt
+	// If the target lists the right digest but its content has a different one, the copy is corrupt and must be replaced.
+	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want {
 		return true, c.copy(ctx, f, f.Name)
 	}
 

@@ -38,7 +38,7 @@ func (n *PendingRecoverySheet) IsUnconfirmed() bool {
 // SheetReplacement is the result of replacing a recovery sheet.
 type SheetReplacement struct {
 	File    string    `json:"file"`
-	FinalAt time.Time `json:"finalAt,omitzero"` // until then, a stronger key can undo the replacement
+	FinalAt time.Time `json:"finalAt,omitzero"` // a stronger key can undo the replacement until this time
 }
 
 func (n *PendingRecoverySheet) multikey() jws.Multikey { return n.key.Public().Multikey() }
@@ -244,7 +244,7 @@ func draftWithoutLostSheet(rec *record, history *registry.Replay, next *PendingR
 
 	d := wallet.Update(history)
 	d.Record.Rotation = append([]jws.Multikey{next.multikey()}, rotation[rank:]...)
-	inv, _ := walletdir.NewStrandInventory(history, dev.Wallet.Dir) // this changes no strand, so a damaged strand file is harmless
+	inv, _ := walletdir.NewStrandInventory(history, dev.Wallet.Dir) // this update changes no strand, so a damaged strand file is harmless
 	if err := dev.Preview(inv.PreviewEffects(d.Content)); err != nil {
 		return nil, err
 	}

@@ -132,7 +132,8 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		}
 	}
 
-	for _, g := range grants { // a vault may forget an ended grant entirely, but must not drop single receipts
+	// A vault may forget an ended grant entirely, but it must not drop individual receipts.
+	for _, g := range grants {
 		omitted := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
 		if g.Provider == provider && g.held != lifecycle.Missing && omitted >= 0 {
 			rc.device.say("WARNING: %s no longer shows receipt %d of grant %s: the vault was restored from a backup, "+

@@ -38,7 +38,7 @@ type RecoverOptions struct {
 // UndoChoice is the holder's decision about which recent changes a recovery undoes.
 type UndoChoice struct {
 	From  registry.OpID // this change and all later ones are undone; "" keeps them all
-	Theft bool          // somebody else made that change, so all other devices lose their keys
+	Theft bool          // true if somebody else made the change From. All other devices then lose their keys.
 }
 
 // UndoableChange is an operation that the recovery key can undo.
@@ -59,7 +59,8 @@ type RecoverResult struct {
 	NewSheet     *SheetReplacement `json:"newSheet,omitzero"`
 	StrongerKeys []jws.Multikey    `json:"strongerKeys,omitzero"` // keys that outrank the signing key, and can undo the recovery
 
-	Incomplete bool `json:"incomplete,omitzero"` // a check has failed, so grants or unfinished moves may be missing
+	// Incomplete is true if a check has failed. The result may then omit grants or unfinished moves.
+	Incomplete bool `json:"incomplete,omitzero"`
 }
 
 // Recovery recovers a passport, and reviews the grants that its removed keys have signed.
@@ -118,7 +119,8 @@ func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverRe
 	}
 	re.record.keys = fresh
 	err = re.record.change(ctx, key, func(history *registry.Replay) (*wallet.Draft, error) {
-		re.record.keys = fresh // an earlier draft may have chosen the device's existing keys
+		// Reset the keys, because an earlier draft may have chosen the device's existing keys.
+		re.record.keys = fresh
 		d, err := re.draft(ctx, history, key, r)
 		if err == nil {
 			done.Undone = d.Undo
@@ -173,7 +175,9 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	d := wallet.Update(history)
 	inv := re.parties.inventory(ctx, history)
 	if len(able) > 0 {
-		_ = inv.FetchPrivateStrands(ctx, re.device.Client, key) // needed only for strand names; fails if a thief has removed the key
+		// The private strands are needed only for their names, so ignore the error. The call fails if a thief has removed the
+		// key.
+		_ = inv.FetchPrivateStrands(ctx, re.device.Client, key)
 		undo, err := r.Choose(changes(inv, able))
 		if err == nil && undo.From != "" {
 			d, err = wallet.Recover(history, undo.From)
@@ -312,7 +316,7 @@ func (re *Recovery) ReviewGrants(ctx context.Context, askHolder bool) ([]*Grant,
 // CanReissue reports whether the passport still lists a grant's strands at the grant's vault. It returns false if a recovery has
 // undone the strands' move to that vault. The vault would then reject a successor.
 func (re *Recovery) CanReissue(g *Grant) bool {
-	if re.record.unsure != nil { // only the vault can tell
+	if re.record.unsure != nil { // the wallet may not know all strands, so let the vault decide
 		return true
 	}
 	for _, path := range g.grant.Paths {

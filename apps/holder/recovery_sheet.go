@@ -102,7 +102,8 @@ func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, nex
 // mayBeRestored reports whether the registry may have been restored from a backup. It is false only if a proof shows that the
 // registry is still on its first timeline.
 func (re *Recovery) mayBeRestored(ctx context.Context) bool {
-	t, _ := re.device.Wallet.Prove(ctx, re.device.Client, re.device.Owner.Passport) // t.Answer is set even with a loss error
+	// Prove sets t.Answer even if it returns an error about lost data.
+	t, _ := re.device.Wallet.Prove(ctx, re.device.Client, re.device.Owner.Passport)
 	if t.Answer == nil {
 		return true
 	}

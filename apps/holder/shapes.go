@@ -24,9 +24,10 @@ var nouns = map[string][2]string{
 // tally counts the records of one shape (record type) that a grant would expose.
 type tally struct {
 	records, bad int
-	unread       int                        // the number of files that could not be read
-	first        string                     // the earliest month with a record
-	appended     map[[sha256.Size]byte]bool // hashes of appended records, to skip duplicates from a company's retried append
+	unread       int    // the number of files that could not be read
+	first        string // the earliest month with a record
+	// appended holds the hashes of the appended records. They detect the duplicates that arise when a company retries an append.
+	appended map[[sha256.Size]byte]bool
 }
 
 // wouldGive describes the records at paths that a company could read today if it were granted permission p.

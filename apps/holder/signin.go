@@ -77,7 +77,8 @@ func (cs *GrantIssuer) covers(ctx context.Context, g *Grant, ask grant.Ask) bool
 func (cs *GrantIssuer) emptyStrand(ask grant.Ask) registry.Strand {
 	s := registry.Strand{Provider: cs.record.providers()[0], Visibility: registry.Granted, Class: ask.Class[:1]}
 	name := strings.ToLower(strings.TrimPrefix(s.Class[0], dpv.PersonalDataPrefix))
-	taken := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID } // includes past strands, whose files may remain
+	// The names of past strands count as taken too, because their files may remain.
+	taken := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID }
 	s.ID = name
 	for n := 2; slices.ContainsFunc(cs.record.known, taken); n++ {
 		s.ID = fmt.Sprintf("%s-%d", name, n)

@@ -77,7 +77,8 @@ func (cs *GrantIssuer) propose(r *grant.Request, covering *Grant) (names []strin
 		same := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID }
 		return last.names(s) || !last.grant.Covers(s.Class) || !slices.ContainsFunc(had, same)
 	})
-	if kept == nil { // the request covers only strands that were excluded before, so propose them all
+	// All strands that fit the request were excluded before, so propose them all.
+	if kept == nil {
 		kept = all
 	}
 	if covering == nil {

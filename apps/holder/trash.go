@@ -104,7 +104,7 @@ func (tr *Trash) DeleteFile(ctx context.Context, strandID, fileName string) erro
 // UndeleteSelection chooses what Undelete restores. The zero value restores the last version of each missing file. It also
 // restores the strand and its folder, if they were deleted.
 type UndeleteSelection struct {
-	File    string    // restore only this file, in its last deleted version
+	File    string    // restore only the last deleted version of this file
 	Version string    // restore the version with this ID
 	At      time.Time // restore each file to its version at this time
 }
@@ -253,7 +253,8 @@ func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashI
 	if !found { // an interrupted command may already have restored the folder
 		d, found = tr.strandOfFolder(ctx, name)
 	}
-	if !found { // use the passport's history to find the latest folder, since two vaults' clocks are not comparable
+	// Find the latest folder from the passport's history, because the clocks of two vaults cannot be compared.
+	if !found {
 		last, _ := tr.record.lastSigned(slices.DeleteFunc(slices.Clone(tr.record.known),
 			func(k registry.Disclosure) bool { return k.Strand.ID != name })...)
 		elsewhere := func(gone TrashItem) bool {

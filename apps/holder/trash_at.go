@@ -17,7 +17,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel UndeleteSe
 	files []vault.Item) []TrashItem {
 	at := sel.At
 	live := map[string]time.Time{} // when each existing file was stored
-	inUse := false                 // the current folder already contained a file at sel.At
+	inUse := false                 // true if the current folder already contained a file at time sel.At
 	for _, f := range files {
 		live[f.Name] = f.Stored
 		if f.Stored.IsZero() {

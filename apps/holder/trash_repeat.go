@@ -16,9 +16,10 @@ import (
 // undeleteNote is the content of a file in undeletes/. It is written before an undelete request is sent, and removed
 // once the gate has responded.
 type undeleteNote struct {
-	V        int       `json:"v"`
-	Version  TrashItem `json:"version"`
-	Replaces string    `json:"replaces,omitzero"` // the digest of the file being overwritten; set only if Version has no digest
+	V       int       `json:"v"`
+	Version TrashItem `json:"version"`
+	// Replaces is the digest of the file that the undelete overwrites. It is set only if Version has no digest.
+	Replaces string `json:"replaces,omitzero"`
 }
 
 // restoreOnce restores a single version, and is safe to retry. An undelete moves the current file to the trash, where it becomes

@@ -26,8 +26,8 @@ const (
 	// not delay the others. This delay and FetchTimeout together limit the number of fetches in flight.
 	pace = 20 * time.Millisecond
 
-	outage     = time.Hour        // how long the last valid offers stay listed once their refresh is overdue
-	retryAfter = 30 * time.Second // retry delay after a country's companies could not be listed
+	outage     = time.Hour        // the last valid offers stay listed for this long after their refresh becomes overdue
+	retryAfter = 30 * time.Second // the delay before retrying, if listing a country's companies has failed
 )
 
 // CompanySource is where a Collector finds companies. Its methods are called concurrently.

@@ -72,7 +72,7 @@ func (f readFunc) Read(p []byte) (int, error) { return f(p) }
 // fakeCountry is an in-memory CompanySource: one country's registry and its companies' domains. It runs on synctest's clock.
 type fakeCountry struct {
 	mu        sync.Mutex
-	domains   []string // in the order in which the country lists them
+	domains   []string // in the order of the country's list of companies
 	sites     map[string]site
 	suspended string // the domain of the suspended company, if any
 	down      bool   // listing the companies fails

@@ -28,7 +28,8 @@ func DownloadFile(ctx context.Context, transport http.RoundTripper, url string, 
 	if err != nil {
 		return nil, registry.Errorf(registry.Invalid, "%v", err)
 	}
-	request.Close = true // no keep-alive: the collector contacts thousands of domains, each only rarely
+	// Disable keep-alive, because the collector contacts thousands of domains, and each of them only rarely.
+	request.Close = true
 	answer, err := transport.RoundTrip(request)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable, "%s: %v", url, err)

@@ -27,7 +27,8 @@ func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
 		}
 		c.listed.Set(float64(count))
 
-		if !wait(ctx, time.After(4*time.Since(began))) { // publishing can take a second, so spend at most 20% of the time on it
+		// Publishing can take a second. Pause, so that the collector spends at most 20% of its time on publishing.
+		if !wait(ctx, time.After(4*time.Since(began))) {
 			return
 		}
 		select {

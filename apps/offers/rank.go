@@ -18,7 +18,7 @@ type RankedOffer struct {
 	ListedOffer
 	Wishes, Tags []string // the holder's wishes and tags that match the offer
 
-	worth *big.Int // money in ten-thousandths, or a discount in percent
+	worth *big.Int // an amount in ten-thousandths of the currency unit, or a discount in percent
 	group string   // the currency, or empty
 }
 

@@ -23,8 +23,9 @@ func TestOfferRankingMatchesTestVectors(t *testing.T) {
 			Tags   []string
 			Wishes []Wish
 			Offers []struct {
-				ID, Title          string
-				Tags, Wishes, Hers []string // the offer's tags; the holder's wishes that should match; the holder's tags that should match
+				ID, Title string
+				// Tags lists the offer's tags. Wishes and Hers list the holder's wishes and tags that should match the offer.
+				Tags, Wishes, Hers []string
 				Life               registry.Days
 				Gives              *grant.Consideration
 			}
@@ -76,7 +77,7 @@ func TestWishCanHaveAnEndDate(t *testing.T) {
 		{"a bicycle", ""}:                "",
 		{"a bicycle", "2027-11-19"}:      "refused", // in the past
 		{"a bicycle", "soon"}:            "refused",
-		{"a new", ""}:                    "refused", // no word to search for
+		{"a new", ""}:                    "refused", // the wish contains no word to search for
 		{"bicycle\x1b[2J", ""}:           "refused", // a control character
 		{strings.Repeat("x", 101), ""}:   "refused", // too long
 	}

@@ -27,16 +27,17 @@ const pathDomain = "/.well-known/dcann-organisation"
 // Server is an HTTP server that an organisation runs. Set its exported fields, then call Open.
 type Server struct {
 	*server.HTTP
-	Signer     grant.Signer // KeyID is empty unless the settings or WithKeyVerification set it
+	Signer     grant.Signer // Signer.KeyID is empty unless the settings or WithKeyVerification provide it
 	Registries *TrustedRegistries
 	Clients    *limit.ClientIdentifier
 
-	RoleName       string // the log attribute that holds the organisation's ID, such as "provider"
+	RoleName       string // the name of the log attribute for the organisation's ID, such as "provider"
 	Contact        string // the e-mail address to publish at pathDomain, or ""
 	AdminSocket    string // the path of the admin socket, or ""
 	MonitorAddress string // the monitoring address as host:port, or ""
 
-	Resolver  *resolver.Resolver          // set by WithKeyVerification; caches passports only in memory
+	// Resolver is set by WithKeyVerification. It caches passports only in memory.
+	Resolver  *resolver.Resolver
 	resolving resolver.Options            // the options that Resolver was created with
 	traffic   *telemetry.TransportMetrics // measures the traffic of Resolver and of each outage-tolerant resolver
 }

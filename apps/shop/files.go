@@ -90,5 +90,6 @@ func addFile(ctx context.Context, access *company.Access, product string, price 
 	if err := add(); !errors.Is(err, grant.Replaced) {
 		return err
 	}
-	return add() // retry: the customer has changed vaults, and the Access has followed the move
+	// Try again. The customer has changed vaults, and the company.Access has followed the move.
+	return add()
 }

@@ -20,8 +20,9 @@ type survey struct {
 	shop   *Shop
 	offers *company.Offers
 
-	mu      sync.Mutex
-	members map[registry.ID]bool // passports that have accepted; a real shop would store each one's signed grant
+	mu sync.Mutex
+	// members holds the passports that have accepted the offer. A real shop would store each member's signed grant.
+	members map[registry.ID]bool
 }
 
 // offer publishes the shop's offer, and registers the offer's routes on mux.

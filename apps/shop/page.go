@@ -24,15 +24,18 @@ type Page struct {
 	Err  error // why Step failed, or nil
 	Step FailedStep
 	Row  string // the URL of the shop's entry in the customer's wallet
-	Hint string // how to import purchases; shown if there are none yet and the grant would cover them
+	// Hint explains how to import purchases. It is shown if the vault has no purchases yet and the grant would cover imported
+	// ones.
+	Hint string
 
 	Purchases  []Purchase
 	Since      string             // the first month granted; empty if the grant covers all months
-	Own        int                // how many of Purchases the shop has signed
+	Own        int                // the number of entries in Purchases that the shop has signed
 	Incomplete bool               // some records, or whole record files, were left out
 	Files      []UnstructuredFile // set only if the grant names no shapes
 
-	Number, Attestor string // the customer's mobile number, and its attestor's name; empty on other pages
+	// Number is the customer's mobile number, and Attestor names its attestor. Both are empty unless the page shows the number.
+	Number, Attestor string
 
 	Accepted *grant.Offer // the offer that was just accepted, if any
 }

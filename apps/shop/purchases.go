@@ -27,7 +27,7 @@ type Purchase struct {
 	Seller   string  `json:"seller"`
 	Name     string  `json:"name"`
 	Quantity float64 `json:"orderQuantity"`
-	Price    string  `json:"price"` // for the whole line item
+	Price    string  `json:"price"` // the price of the whole line item
 	Currency string  `json:"priceCurrency"`
 }
 

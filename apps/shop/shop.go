@@ -53,8 +53,9 @@ type Shop struct {
 
 	timeout time.Duration // the time limit for building one page
 
-	mu     sync.Mutex
-	visits map[string]visit // keyed by cookie; a real shop would store the signed grant in its own sessions
+	mu sync.Mutex
+	// visits is keyed by cookie. A real shop would store the signed grant in its own sessions.
+	visits map[string]visit
 }
 
 // visit is one browser's session. It holds the shop's request until the customer approves. After that, it holds the

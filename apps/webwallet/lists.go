@@ -19,7 +19,7 @@ import (
 // list.
 const (
 	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
-	keptPerScan  = 10               // a complete list is cached for this many times the duration of its scan
+	keptPerScan  = 10               // multiplied by a scan's duration, gives the time that its complete list is cached
 	listWait     = 4 * time.Second  // how long requests wait for a scan, measured from the first request
 	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // a list older than this is not served
@@ -29,7 +29,7 @@ const (
 	idleKept  = time.Hour
 	idleRetry = time.Minute
 
-	gapsTimeout = 30 * time.Second // for verifying the entries that a failed scan missed
+	gapsTimeout = 30 * time.Second // the time limit for verifying the entries that a failed scan missed
 	gapsAtOnce  = 8
 )
 
@@ -56,8 +56,8 @@ type countryList struct {
 	took      time.Duration
 
 	complete []provider    // the list from the last successful scan
-	kept     time.Duration // the list's age at which a browser's request triggers a new scan
-	keptIdle time.Duration // the list's age at which prefetch triggers a new scan
+	kept     time.Duration // a browser's request triggers a new scan once the list is this old
+	keptIdle time.Duration // prefetch triggers a new scan once the list is this old
 	backoff  time.Duration // the current retry delay; zero unless the last scan failed and found nothing
 
 	// The state of the running scan.
@@ -81,7 +81,8 @@ func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete boo
 	if done := l.done; done != nil {
 		l.asked = cmp.Or(l.asked, time.Now())
 		wait := listWait - time.Since(l.asked)
-		if l.took >= listWait && l.age() <= listOutdated { // the scan is slow: serve the cached list, and do not delay the other countries
+		// The scan is slow, so serve the cached list. Waiting would delay the other countries.
+		if l.took >= listWait && l.age() <= listOutdated {
 			wait = 0
 		}
 

@@ -64,7 +64,7 @@ func TestSlowProviderScanDoesNotBlockVisitors(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		expect("during the next scan", 3, true, 0)
 		endScan(errors.New("the node has gone"), provider{ID: "b"}, provider{ID: "c"})
-		expect("after a failure", 3, false, 0) // b and c from the scan, plus a from the previous list
+		expect("after a failure", 3, false, 0) // "b" and "c" come from the scan, and "a" from the previous list
 
 		time.Sleep(time.Minute)
 		expect("during the retry", 3, false, 0)

@@ -28,7 +28,8 @@ var (
 // These test files have portable names, since a server may reject or change unusual names. Client.Check tests unusual names
 // separately.
 const (
-	keptFile    = "sub.txt" // never deleted by a test; its name shares a prefix with the subfolder "sub/"
+	// keptFile is never deleted by a test. Its name shares a prefix with the subfolder "sub/".
+	keptFile    = "sub.txt"
 	plainFile   = "plain.txt"
 	deepFile    = "sub/deep/empty"
 	testContent = "content"

@@ -106,7 +106,7 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	}
 
 	header := w.Header()
-	header["Content-Type"] = []string{unknownType} // otherwise net/http would guess one from the content
+	header["Content-Type"] = []string{unknownType} // otherwise net/http would guess the type from the content
 	copyHeaders(header, resp.Header, contentHeaders)
 	copyHeaders(header, resp.Header, responseHeaders)
 	// The gate requests no encoding, so a Content-Encoding header describes the stored file. Apache sends one for *.gz, for

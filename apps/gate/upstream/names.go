@@ -73,7 +73,7 @@ func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 // lookup is the result of folder.find.
 type lookup struct {
 	missing  []string // the trailing segments of the name that do not exist; none if the file exists
-	unlisted string   // a segment that exists, but that its folder's listing omits
+	unlisted string   // a segment that exists but is missing from its parent folder's listing
 }
 
 // find looks up a file name, one segment at a time. It returns a Conflict error if the name belongs to a folder, has a file as a

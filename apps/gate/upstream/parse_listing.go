@@ -37,7 +37,8 @@ func parseMultistatus(r io.Reader) ([]entry, error) {
 	var entries []entry
 	for _, response := range answer.Responses {
 		e := entry{Item: Item{Name: response.Href}}
-		for _, prop := range response.Props { // properties that a resource lacks are listed too, but empty
+		// The response also lists the properties that a resource lacks, with empty values.
+		for _, prop := range response.Props {
 			e.folder = e.folder || prop.Collection != nil
 			if size, err := strconv.ParseInt(strings.TrimSpace(prop.Length), 10, 64); err == nil {
 				e.Size = size
@@ -74,7 +75,7 @@ func parseContainer(r io.Reader) ([]entry, error) {
 // graph collects what a JSON-LD document says about a container's children.
 type graph struct {
 	contained []string        // the @id of each child
-	items     map[string]Item // by @id, which several objects may share
+	items     map[string]Item // keyed by @id. Several JSON objects may have the same @id.
 }
 
 // add collects the properties of one JSON-LD node, or of a list of nodes.

@@ -37,7 +37,7 @@ func spoolToFile(dir string, r io.Reader) (io.ReadCloser, int64, error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	_ = os.Remove(f.Name()) // so that a crash leaves nothing
+	_ = os.Remove(f.Name()) // unlink the file now, so that a crash leaves nothing behind
 
 	size, err := io.Copy(f, r)
 	if err == nil {

@@ -21,8 +21,8 @@ import (
 // CheckResult is the result of one test of an upstream. Quirk and Err are both zero if the upstream behaves as it should.
 type CheckResult struct {
 	Test  string
-	Quirk string // non-standard behaviour, and what it means for the gate's customers
-	Err   error  // the gate cannot work with this upstream
+	Quirk string // describes a non-standard behaviour and its effect on the gate's customers
+	Err   error  // if set, the gate cannot work with this upstream
 }
 
 // test is one named test of an upstream. Its run function returns a description of the quirk that it found, or "".

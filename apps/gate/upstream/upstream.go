@@ -68,7 +68,7 @@ type Options struct {
 // Its errors wrap storage.ErrFull if the upstream has no space. The errors are meant for the provider's server log: they never
 // contain the credential, but may contain the upstream's address.
 type Client struct {
-	base       url.URL // its path ends in a slash
+	base       url.URL // the URL's path ends in a slash
 	options    Options
 	credential *pemfile.WatchedFile[string]
 	writes     *writeState
@@ -206,7 +206,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	if r.header == nil {
 		r.header = http.Header{}
 	}
-	r.header["Accept-Encoding"] = []string{"identity"} // else the transport requests gzip and decompresses the response
+	// Without this header, the transport would request gzip and decompress the response.
+	r.header["Accept-Encoding"] = []string{"identity"}
 	r.header["User-Agent"] = []string{"dcann-gate"}
 	if credential := v.credential.Value(); credential != "" {
 		r.header["Authorization"] = []string{credential}

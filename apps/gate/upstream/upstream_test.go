@@ -145,7 +145,8 @@ func TestOnlyExpectedStatusCodesAreForwarded(t *testing.T) {
 // If the server aborts its response, the client must see an error and not a shorter file.
 func TestTruncatedUpstreamResponseReachesClientAsError(t *testing.T) {
 	v := newClient(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, strings.Repeat("x", 100_000)) // chunked, so no Content-Length reveals the truncation
+		// The response is chunked, so it has no Content-Length that would reveal the truncation.
+		fmt.Fprint(w, strings.Repeat("x", 100_000))
 		panic(http.ErrAbortHandler)
 	}), Options{})
 
@@ -185,7 +186,7 @@ func TestClientWorksWithPlainHTTPStore(t *testing.T) {
 		case r.Method == "DELETE":
 			files.Delete(r.URL.Path)
 		default:
-			w.(http.Flusher).Flush() // so the response has no Content-Length
+			w.(http.Flusher).Flush() // after a flush, the response has no Content-Length
 			fmt.Fprint(w, content)
 		}
 	}), Options{})

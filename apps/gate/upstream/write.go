@@ -21,9 +21,10 @@ import (
 
 // Upload is the content of a file.
 type Upload struct {
-	Body io.Reader // read to EOF before the file changes; a read error is returned wrapped
-	Size int64     // -1 if unknown
-	Type string    // default application/octet-stream
+	// Body is read to EOF before the file is changed. If a read fails, the write returns an error that wraps the read error.
+	Body io.Reader
+	Size int64  // -1 if unknown
+	Type string // default application/octet-stream
 
 	// Check is the write's precondition, and may be nil. Its argument is nil if the file does not exist. Check may be called
 	// twice. Between the last call and the write, no other Put or Delete on this Client changes the file. Check's error is

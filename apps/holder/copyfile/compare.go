@@ -124,7 +124,7 @@ func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
 	for _, s := range other.Strands {
 		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
 		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {
-			return false // FindMissingData would accept a later version of the file
+			return false // check the digests here, because FindMissingData would accept a later version of a file
 		}
 	}
 	return r.FindMissingData(other, func(*Strand, File) bool { return false }) == MissingData{} && r.verify(ctx) == nil

@@ -143,7 +143,7 @@ func TestUnsafeOrDamagedZIPArchiveIsRejected(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		entries []entry
-		refusal string // part of the error; empty if the copy must open
+		refusal string // a substring of the expected error, or empty if the copy must open
 	}{
 		"as it was": {clean, ""},
 		"Finder": {renamed(func(name string) string { return "copy/" + norm.NFD.String(name) }, plain("copy/", ""),

@@ -13,15 +13,16 @@ import (
 
 const (
 	version      = 1
-	ownFolder    = "dcann.copy/" // cannot collide with a strand, whose name has no dot
+	ownFolder    = "dcann.copy/" // cannot collide with a strand's name, because strand names have no dot
 	indexEntry   = ownFolder + "index.json"
 	grantsFolder = ownFolder + "grants/"
 )
 
 // Index lists the contents of a copy.
 type Index struct {
-	V        int          `json:"v"`
-	Passport registry.ID  `json:"passport"` // empty, like Made, in an archive from an older browser wallet
+	V int `json:"v"`
+	// Passport and Made are empty in an archive from an older browser wallet.
+	Passport registry.ID  `json:"passport"`
 	Made     time.Time    `json:"made"`
 	Grants   []grant.Name `json:"grants"`
 	Strands  []*Strand    `json:"strands"`
@@ -32,7 +33,7 @@ type Strand struct {
 	registry.Strand
 	Files      []File   `json:"files"`
 	Missing    []string `json:"missing,omitempty"`   // names of files that the vault lists, but that could not be read
-	Incomplete string   `json:"incomplete,omitzero"` // why Files and Missing may not list every file
+	Incomplete string   `json:"incomplete,omitzero"` // if set, the reason why Files and Missing may omit some files
 
 	// Lossy means that the vault has reported data loss, so a missing file was not necessarily deleted by the holder.
 	// It is not stored.

@@ -39,7 +39,7 @@ type Reader struct {
 	file    *os.File
 	root    string                // the folder that contains dcann.copy, with a trailing slash
 	entries map[string]*zip.File  // the file entries, by slash-separated name
-	bySize  map[int64][]*zip.File // the entries that have not been read yet
+	bySize  map[int64][]*zip.File // the entries that have not been read yet, by size
 	digests map[*zip.File]string  // digests of the entries already read; empty for a corrupt entry
 	found   map[string]*zip.File  // the intact entries, by digest
 }
@@ -216,7 +216,7 @@ func (r *Reader) inferIndex(all []*zip.File) error {
 			r.Strands = append(r.Strands, strands[id])
 		}
 
-		t := e.Modified // the browser's local time, which package zip parses as UTC
+		t := e.Modified // this is the browser's local time, but package zip parses it as UTC
 		local := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.Local)
 		strands[id].Files = append(strands[id].Files,
 			File{Name: name, Entry: e.Name, Size: int64(e.UncompressedSize64), Modified: local})

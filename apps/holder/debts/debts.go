@@ -33,7 +33,8 @@ type Line struct {
 	Accesses  int64                `json:"accesses"`
 	Promise   *grant.Consideration `json:"promise"`
 	Owed      string               `json:"owed,omitzero"` // empty for a discount
-	Complete  bool                 `json:"complete"`      // all receipts are present and valid, and any predecessor grant is listed
+	// Complete is true if all receipts are present and valid, and the grant's predecessor, if it has one, is listed too.
+	Complete bool `json:"complete"`
 
 	issued   int64
 	replaces grant.Name

@@ -17,9 +17,10 @@ import (
 
 // Grant statuses. A status can also be vault.Live, or one of the Reason values in package grant.
 const (
-	Unknown     = "unknown"     // the grant's vault could not be reached
-	Missing     = "missing"     // the vault has lost the grant
-	Dropped     = "dropped"     // the holder revoked the grant, but the vault had lost it and did not accept it again
+	Unknown = "unknown" // the grant's vault could not be reached
+	Missing = "missing" // the vault has lost the grant
+	// Dropped means that the holder revoked a grant that the vault had lost. The vault did not accept the grant again.
+	Dropped     = "dropped"
 	Unconfirmed = "unconfirmed" // the vault lists the grant as ended, but provides no receipt
 )
 
@@ -35,13 +36,14 @@ type GrantFacts struct {
 	Strands  []registry.Disclosure // the strands in Passport
 	Offline  bool                  // no registry was reached, so Strands may be out of date
 
-	Provider, Company *grant.Party // nil if the party's record has no proof. That party is then not checked.
+	// Provider and Company are each nil if there is no proof of that party's record. A nil party is not checked.
+	Provider, Company *grant.Party
 }
 
 // GrantStatus is a grant's state as it is shown to the holder.
 type GrantStatus struct {
 	Status   string // vault.Live, or the reason why the grant allows no access
-	Disputed bool   // a receipt has ended the grant, and its vault still lists it as live or paused
+	Disputed bool   // true if the vault lists the grant as live or paused, although a receipt has ended it
 	Movable  bool   // another vault would accept a grant that replaces this one
 }
 
@@ -78,9 +80,9 @@ func status(g *grant.Content, f GrantFacts) string {
 		return Unknown
 	case vaultClaimsEnd: // without a receipt, the vault could still be honouring the grant
 		return Unconfirmed
-	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // outranks paused and missing: no vault would accept this signature again
+	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // takes precedence over Held, because no vault would accept this signature again
 		return string(grant.KeyGone)
-	case f.Held != vault.Live: // paused or missing: the vault denies access, whatever the registry says
+	case f.Held != vault.Live: // the grant is paused or missing, so the vault denies access whatever the registry says
 		return f.Held
 	case f.Offline: // checking against outdated strands could report a working grant as inactive
 		return vault.Live
@@ -100,7 +102,8 @@ func atGate(g grant.Content, f GrantFacts) string {
 	}
 
 	skipCompany := !g.Open() && f.Company == nil
-	if skipCompany { // to skip the company's checks, treat g as an open grant on public strands
+	// To skip the checks of the company, treat g as an open grant on public strands.
+	if skipCompany {
 		g.Grantee = grant.Grantee{ID: grant.Anyone}
 	} else if !g.Open() {
 		check.Grantee = *f.Company

@@ -32,7 +32,8 @@ const (
 	Deposit ReplacementStep = "deposit" // sign the successor, and deposit it
 	Replace ReplacementStep = "replace" // mark the old grant as replaced by the successor that NextReplacementStep returns
 	Done    ReplacementStep = "done"    // the successor that NextReplacementStep returns is in force
-	Stop    ReplacementStep = "stop"    // another device made a conflicting change: revoke the old grant, unless it has ended
+	// Stop means that another device made a conflicting change. Revoke the old grant, unless it has already ended.
+	Stop ReplacementStep = "stop"
 )
 
 // NextReplacementStep returns the next step in replacing a grant with a successor whose content is wantedGrant. endingReceipt is

@@ -92,7 +92,7 @@ func (s Sheet) Text(recoveryCommand string, notes ...string) (string, error) {
 			fmt.Fprintf(&b, "%2d %-12s", i+1, word)
 		}
 	}
-	const margin = 4 // in QR modules, as ISO/IEC 18004 requires
+	const margin = 4 // the margin that ISO/IEC 18004 requires, measured in QR modules
 	for y := -margin; y < code.Size+margin; y += 2 {
 		var row []rune
 		for x := -margin; x < code.Size; x++ {

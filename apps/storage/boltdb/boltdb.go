@@ -39,12 +39,14 @@ type Store struct {
 	committing    atomic.Pointer[group] // the latest group whose commit has begun
 	waiting       atomic.Int64          // the number of Updates waiting to lock mu
 	snapshotCount atomic.Int64          // the number of running Snapshots
-	lacksFreelist atomic.Bool           // the last commit did not write the freelist; modified under mu
+	// lacksFreelist is true if the last commit did not write the freelist. It is modified only while mu is held.
+	lacksFreelist atomic.Bool
 
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
 
-	mu      sync.Mutex
-	open    *group // the group whose transaction is open; non-nil only while another Update waits to join it
+	mu sync.Mutex
+	// open is the group whose transaction is open. It is non-nil only while another Update is waiting to join the group.
+	open    *group
 	closing bool
 
 	failure  error // the error of the last failed commit
@@ -76,7 +78,7 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("open %s: %w", path, storage.WrapIfDiskFull(err))
 	}
 
-	db.NoFreelistSync = false // so that the first commit to a new file writes the freelist
+	db.NoFreelistSync = false // makes the first commit to a new file write the freelist
 	if err := prepare(db); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", path, storage.WrapIfDiskFull(err)), db.Close())
 	}

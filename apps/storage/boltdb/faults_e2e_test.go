@@ -130,7 +130,7 @@ func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 	// Every printed key is in the store.
 	s := open(t, dir)
 	keys := strings.Split(writer.Log(), "\n")
-	for _, key := range keys[:len(keys)-1] { // the last line is empty or cut off
+	for _, key := range keys[:len(keys)-1] { // skip the last line, which is empty or cut off
 		if value, err := storagetest.Get(t.Context(), s, key); err != nil || value != key {
 			t.Fatalf("acknowledged key %s: got %q, %v; want the key as its value", key, value, err)
 		}

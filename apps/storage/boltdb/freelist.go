@@ -125,7 +125,8 @@ func preloadWithoutFreelist(path string, cacheBytes int64, log *slog.Logger) (la
 
 // isFreelistMissing reads the freelist's page number from a transaction's meta page, because bbolt does not export it.
 func isFreelistMissing(file *os.File, tx *bolt.Tx) bool {
-	const freelistOffset = 48 // after the page header, magic, version, page size, flags and root bucket
+	// The freelist field follows the page header, magic number, version, page size, flags and root bucket.
+	const freelistOffset = 48
 	metaPage := tx.ID() % 2
 
 	var number [8]byte

@@ -57,7 +57,7 @@ func (w *writer) Put(key string, value []byte) error {
 	if err := storage.CheckKey(key); err != nil {
 		return err
 	}
-	return w.write(row{[]byte(key), append([]byte{}, value...)}) // copies value; never nil, because nil means absent
+	return w.write(row{[]byte(key), append([]byte{}, value...)}) // the copy of value is never nil, because nil means absent
 }
 
 func (w *writer) Delete(key string) error { return w.write(row{key: []byte(key)}) }

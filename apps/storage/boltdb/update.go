@@ -28,7 +28,7 @@ type group struct {
 	size    int
 	written bool          // at least one Update has written successfully
 	done    chan struct{} // closed after the commit or rollback
-	err     error         // read only after done is closed
+	err     error         // must not be read until done is closed
 }
 
 // Update runs fn in the caller's goroutine. Only one fn runs at a time.
@@ -108,7 +108,7 @@ func (s *Store) commitIfLast() {
 	s.db.NoFreelistSync = !s.wantsFreelist()
 
 	s.committing.Store(g)
-	g.err = errors.New("the database commit was interrupted") // stays set if bbolt panics on a damaged file
+	g.err = errors.New("the database commit was interrupted") // this error remains if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
 	if g.err != nil {

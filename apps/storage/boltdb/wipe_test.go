@@ -53,7 +53,7 @@ func TestWipeErasesDeletedRowsAfterReadersFinish(t *testing.T) {
 	reader.Go(func() {
 		err := s.View(ctx, func(r storage.Reader) error {
 			close(began)
-			for s.views.TryRLock() { // fails once Wipe waits for this View
+			for s.views.TryRLock() { // TryRLock fails once Wipe is waiting for this View
 				s.views.RUnlock()
 				if err := checkRows(r, "secret"); err != nil {
 					return err

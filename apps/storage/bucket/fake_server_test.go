@@ -141,7 +141,8 @@ func TestCheckWarnsIfOldVersionsNeverExpire(t *testing.T) {
 	}
 
 	for _, c := range []struct {
-		name, versioning, lifecycle string // XML responses; empty means 403 Forbidden
+		// The versioning and lifecycle fields are XML responses. An empty response means 403 Forbidden.
+		name, versioning, lifecycle string
 		warnings                    int
 	}{
 		{name: "no versions", versioning: "<VersioningConfiguration/>", lifecycle: "", warnings: 0},

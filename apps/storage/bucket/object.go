@@ -17,7 +17,7 @@ type object struct {
 	at    int64 // where the next Read begins
 
 	body   io.ReadCloser // the current response body; nil after Close
-	bodyAt int64         // the offset that body has reached
+	bodyAt int64         // the offset in the blob up to which the response body has been read
 }
 
 func (o *object) Read(p []byte) (int, error) {

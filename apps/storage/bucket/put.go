@@ -110,7 +110,7 @@ func (s *Store) takeBuffer() (*buffer, error) {
 		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
 			return nil, storage.WrapIfDiskFull(err)
 		}
-		_ = os.Remove(b.file.Name()) // unlinked at once, so that a killed gate leaves no file behind
+		_ = os.Remove(b.file.Name()) // unlink the file now, so that a killed gate leaves nothing behind
 	}
 	return b, nil
 }

@@ -211,7 +211,8 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 		}
 	}()
 
-	tryLock(f) // without the lock, another process's Open would remove the file as a crash leftover
+	// Without the lock, Open in another process would mistake the file for a crash leftover and remove it.
+	tryLock(f)
 	if err := fill(ctx, f, r); err != nil {
 		return err
 	}

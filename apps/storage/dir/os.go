@@ -24,7 +24,8 @@ func syncDir(d *os.File, err error) error {
 // openRegular opens a regular file in the folder, with a single path lookup. It calls openat directly in order to reject all
 // symbolic links. os.Root would follow a link that points to another blob.
 func (d folder) openRegular(name string) (*os.File, error) {
-	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // without O_NONBLOCK, a named pipe would hang
+	// Without O_NONBLOCK, opening a named pipe would hang.
+	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK
 	fd := -1
 	err := error(unix.EINTR)
 	for err == unix.EINTR {

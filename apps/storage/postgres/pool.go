@@ -19,8 +19,8 @@ import (
 
 // Timeouts. A connection that exceeds one is treated as dead.
 const (
-	responseTimeout  = 5 * time.Second  // for connecting, a read in a View, and starting a transaction
-	statementTimeout = 15 * time.Second // for acquiring a pooled connection, and for each statement in a transaction
+	responseTimeout  = 5 * time.Second  // limits connecting, reading in a View, and starting a transaction
+	statementTimeout = 15 * time.Second // limits the wait for a pooled connection, and each statement in a transaction
 	// lockTimeout limits the wait for an advisory lock. It is longer than 30 s, because the server takes that long to abort a
 	// frozen gate's transaction and release its locks.
 	lockTimeout = 40 * time.Second
@@ -46,7 +46,7 @@ type pool struct {
 	credentials     *credentials
 	responseTimeout time.Duration
 	generation      atomic.Uint64 // increases whenever the server may have changed: see storage.ReconnectingStore
-	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
+	behindPooler    atomic.Bool   // true if a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex
 	server string // the last value of serverIdentity

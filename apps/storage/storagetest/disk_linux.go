@@ -16,7 +16,7 @@ func MountSmallDisk(t testing.TB) string {
 	t.Helper()
 	testkit.FailUnlessRoot(t)
 	dir := t.TempDir()
-	runtime.LockOSThread() // never unlocked, so that no other goroutine reuses this thread
+	runtime.LockOSThread() // the thread is never unlocked, so that no other goroutine reuses it
 	Must(t, syscall.Unshare(syscall.CLONE_NEWNS))
 	Must(t, syscall.Mount("", "/", "", syscall.MS_REC|syscall.MS_PRIVATE, ""))
 	Must(t, syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=16m"))

@@ -34,7 +34,7 @@ func StartPostgres(t testing.TB) (createDatabase func(testing.TB) string) {
 // CopyDatabase copies one database into another, empty one, with pg_dump and psql.
 func CopyDatabase(t testing.TB, sourceURL, targetURL string) {
 	t.Helper()
-	client := newServer(t) // never started; used only to run the client programs
+	client := newServer(t) // this server is never started, and serves only to run the client programs
 	client.run(t, "pg_dump", "--no-sync", "--file", "dump", sourceURL)
 	client.run(t, "psql", "--no-psqlrc", "--set", "ON_ERROR_STOP=1", "--file", "dump", targetURL)
 }

@@ -34,7 +34,7 @@ func TestResolveWorksWithUnwritableHomeDirectory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p, id, trust := newLookupJob(t)
 		lookUp := "resolve --trust " + trust + " --registry " + p.registryProxy.URL + " " + id
-		expectOutput(t, []string{"HOME=" + trust}, lookUp, program.ExitOK, "proved") // HOME is a file: unwritable even for root
+		expectOutput(t, []string{"HOME=" + trust}, lookUp, program.ExitOK, "proved") // HOME is a file, so even root cannot write in it
 
 		// If a cache exists but is unusable, the lookup fails instead of bypassing it, because the cache protects against
 		// rollbacks.

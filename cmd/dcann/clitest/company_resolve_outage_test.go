@@ -19,9 +19,10 @@ import (
 
 // outageList holds input lists for "dcann resolve". Country xz has 60 passports, and country xa never responds.
 type outageList struct {
-	flags      []string
-	own, mixed string // one ID per line; "own" has xz's passports, and "mixed" adds 60 from xa
-	abroad     string // xz's passports, mixed with 60 more whose provider is in xa
+	flags []string
+	// These lists have one ID per line. The list "own" has xz's passports, and "mixed" also has 60 passports from xa.
+	own, mixed string
+	abroad     string // xz's passports, mixed with 60 more passports that use a provider in xa
 }
 
 // newOutageList starts the nodes of both countries. The "fault" callback receives each request to xz, with the request's sequence

@@ -67,7 +67,7 @@ func TestTrustCommandFailsWhileRestoreIsPending(t *testing.T) {
 		const warning = "if other nodes were restored"
 		for name, test := range map[string]struct {
 			urls    string
-			log     string // the expected log in the output; empty if the command must fail
+			log     string // the log that the output should name, or empty if the command must fail
 			message string
 		}{
 			"no restore":                           {plain, "xa.example/xa+", warning},

@@ -274,7 +274,8 @@ func TestWatchKeepsCustomerTableCorrectDuringDisruptions(t *testing.T) {
 		"a restore starts a new log": func(s *watchScene) {
 			s.home.Registry = s.home.RestoreFromBackup(s.home.Registry)
 			s.removeKey(s.customers[0])
-			s.home.AppendFillerLeaves(300) // buries the key removal, so that following the log from its end misses it
+			// Add leaves after the key removal, so that a watcher that starts at the end of the log misses the removal.
+			s.home.AppendFillerLeaves(300)
 			s.publish()
 			s.writeTrust()
 			s.pass(14 * time.Second)

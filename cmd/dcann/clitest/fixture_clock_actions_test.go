@@ -158,7 +158,8 @@ var clockActions = actionTable{
 	},
 	"sign": func(f *proxyFixture) action {
 		p, id := withKeyFiles(f.t, f.address)
-		return p.action(p.prepareChange(id)...).verifiedBy(func() bool { // signing is offline; only submitting detects a fast clock
+		// Signing works offline, so a fast clock is detected only when the change is submitted.
+		return p.action(p.prepareChange(id)...).verifiedBy(func() bool {
 			code, _, stderr := p.run(f.t.Context(), "submit", p.file("signed"))
 			return code == 0 || strings.Contains(stderr, "the signing machine's clock")
 		})

@@ -31,7 +31,7 @@ func newEmigrant(t *testing.T, countries ...string) *emigrant {
 		e.urls[country] = "http://" + freeAddress(t)
 	}
 	e.person = newPerson(t, e.urls["xa"])
-	e.dir = testkit.SocketDir(t) // a short path, since "cluster init" checks the admin sockets' paths
+	e.dir = testkit.SocketDir(t) // the path must be short, since "cluster init" checks the paths of the admin sockets
 	for _, key := range []string{"board", "online", "safe", "phone", "next", "thief"} {
 		e.runLine("key new --out ./%s", key)
 	}
@@ -109,7 +109,7 @@ func (e *emigrant) restore(country string) {
 		e.entry(country), e.decisions)
 	e.runLine("zone sign --dir ./zone --zone-root ./zone/1.root.json --key ./board ./%d.json", e.decisions)
 	e.runLine("zone publish --dir ./zone --key ./online ./%d.json", e.decisions)
-	time.Sleep(5 * time.Second) // virtual time, in which all nodes refresh the zone
+	time.Sleep(5 * time.Second) // all nodes refresh the zone during this sleep, which is in virtual time
 }
 
 // in returns the command line for a subcommand of "dcann passport" against the given country's registry.
@@ -147,6 +147,6 @@ const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")
-	time.Sleep(time.Minute) // virtual time, in which the recovery window ends
+	time.Sleep(time.Minute) // the recovery window ends during this sleep, which is in virtual time
 	e.do(country, "erase --wallet ./other --key ./safe --yes")
 }

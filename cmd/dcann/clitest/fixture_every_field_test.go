@@ -21,7 +21,7 @@ var otherKind = []any{}
 // filledValue holds a T with every field set, and variants of it that each differ in one field.
 type filledValue[T any] struct {
 	value    T
-	variants map[string]T // by field path: a copy of value that differs only in that field
+	variants map[string]T // maps a field's path to a copy of the value that differs only in that field
 }
 
 // fillEveryField fills all fields of T by reflection, so that tests cover newly added fields automatically.
@@ -77,7 +77,7 @@ func (f *fieldFiller) fill(v reflect.Value, path string) {
 	case kind == reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
 		f.fill(v.Index(0), path)
-	case kind == reflect.String: // a distinct value per field, so that swapped fields are detected
+	case kind == reflect.String: // give each field a distinct value, so that swapped fields are detected
 		word := strings.ToLower(strings.ReplaceAll(path, ".", ""))
 		f.set(v, path, word, word+"-2")
 	case kind == reflect.Bool:

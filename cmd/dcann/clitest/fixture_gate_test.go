@@ -40,7 +40,7 @@ type gateFixture struct {
 	config                string // the path of the gate's config file
 	path                  string // the path of Alice's folder, set by onboardAlice
 
-	processes []backgroundCommand // one for each start of the gate; the last is the current one
+	processes []backgroundCommand // one process for each start of the gate, with the current process last
 	env       []string            // extra environment variables for the gate
 	ready     atomic.Pointer[server.Addresses]
 	transport http.Transport

@@ -42,7 +42,7 @@ type journey struct {
 	route     []string        // the countries in the passport's current history, in order
 	key       string          // the file of the second rotation key
 	readers   []string        // the wallet directories of users who resolve the passport
-	unable    map[string]bool // countries that the passport cannot move to any more
+	unable    map[string]bool // countries to which the passport can no longer move
 
 	// unsaved holds, for each country, the first change made since its last backup. A restore would lose that change.
 	unsaved map[string]unsavedChange

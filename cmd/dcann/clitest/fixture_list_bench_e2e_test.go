@@ -78,7 +78,7 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 			}
 			l.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 			return stdout.String(), time.Since(began), peak
-		case <-tick: // poll the memory use, since the peak that Wait reports includes the test process
+		case <-tick: // poll the memory use, because the peak reported by Wait includes the test process
 			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))
 			_, rest, _ := strings.Cut(string(status), "VmHWM:")
 			var kib float64

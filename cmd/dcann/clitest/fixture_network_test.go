@@ -112,7 +112,7 @@ func (m *memoryNetwork) dial(d *net.Dialer, ctx context.Context, network, addres
 		return d.DialContext(ctx, network, address)
 	}
 	to, key, err := m.locate(network, address)
-	if err == nil && d.Control != nil { // the guard against private addresses
+	if err == nil && d.Control != nil { // d.Control is the guard against private addresses
 		err = d.Control("tcp4", to.String(), nil)
 	}
 

@@ -12,13 +12,14 @@ import (
 type writer struct {
 	line           string
 	setup          string // semicolon-separated command lines that prepare $dir
-	initialContent string // the variable that holds the initial content of $out
+	initialContent string // the name of the variable that holds the initial content of $out
 	server         string // where faults are injected: gate, registry or operator
-	replaces       bool   // the command may replace a file with a complete new one; if false, no existing file may change
-	check          string // a command line that succeeds only if $out is complete
-	exact          bool   // a complete file has the same bytes in every run
-	optional       bool   // the command only warns if it cannot write the file
-	slow           bool   // only the e2e tests run it
+	// If replaces is true, the command may replace a file with a complete new one. Otherwise no existing file may change.
+	replaces bool
+	check    string // a command line that succeeds only if $out is complete
+	exact    bool   // true if a complete file has the same bytes in every run
+	optional bool   // the command only warns if it cannot write the file
+	slow     bool   // only the e2e tests run this command
 
 	// The preserves function is set for a command that updates $out in place. It reports whether the new content still includes
 	// all of the old content.
@@ -99,7 +100,8 @@ var writers = []writer{
 	followsGrant("token $out"),
 	followsGrant("fetch give-up --yes $out"), // must be last, because it ends the grant
 	{line: watchAlice + " $bob", setup: watchAlice, server: "registry", replaces: true, preserves: keepsAnswer},
-	{line: benchFill + "70", setup: benchFill + "2", server: "registry", replaces: true, preserves: keepsLines}, // grows past a disk block
+	// The next command makes the file grow beyond one disk block.
+	{line: benchFill + "70", setup: benchFill + "2", server: "registry", replaces: true, preserves: keepsLines},
 	{line: "key new --out $out"},
 	{line: sealKey, setup: "key new --out $out", replaces: true, slow: true},
 	{line: "key unseal --passphrase-file $passphrase $out", setup: "key new --out $out;" + sealKey, replaces: true, slow: true},

@@ -21,7 +21,8 @@ import (
 var (
 	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
 	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
-	sideFile   = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`) // state from which the next run resumes
+	// sideFile matches the files that hold the state from which the next run resumes.
+	sideFile = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`)
 )
 
 // tree maps the path of each file under $dir to its content.
@@ -62,10 +63,11 @@ type writerTrial struct {
 func (f *writerFixture) newTrial(row writer) *writerTrial {
 	tr := &writerTrial{writerFixture: f, row: row}
 	tr.prepare()
-	time.Sleep(time.Second) // so that any timestamp in the output differs
+	time.Sleep(time.Second) // wait, so that any timestamp in the output differs
 
 	f.proxies[row.server].ClearRule()
-	shared := filepath.Join(f.vars["dir"], ".new") // the temporary name of durable.WriteFile, which is safe only under a lock
+	// durable.WriteFile uses this name for its temporary file. A shared name is safe only under a lock.
+	shared := filepath.Join(f.vars["dir"], ".new")
 	f.check(os.WriteFile(shared, nil, 0o600))
 	code, output := f.try(row.line)
 	if os.Remove(shared) != nil {
@@ -122,7 +124,7 @@ func (tr *writerTrial) replaceLeaver() {
 		tr.vars["leaver"] = ""
 		tr.prepare()
 	} else {
-		tr.mustRun("strand move --wallet $leaver --cancel purchases") // so that the next run makes the same requests
+		tr.mustRun("strand move --wallet $leaver --cancel purchases") // cancel the move, so that the next run makes the same requests
 	}
 }
 

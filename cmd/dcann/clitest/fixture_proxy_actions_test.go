@@ -401,7 +401,7 @@ var providerActions = actionTable{
 		f.runAsProvider("block", c.id)
 		return f.providerAction("unblock", c.id).verifiedBy(func() bool { return c.account().Status == "active" })
 	},
-	"gate invite": func(f *proxyFixture) action { // a lost response leaves an invitation whose code nobody has
+	"gate invite": func(f *proxyFixture) action { // if a response is lost, an invitation remains although nobody has its code
 		return f.providerAction("invite").verifiedByOutput(func(code, stderr string) bool {
 			_, id, _ := strings.Cut(stderr, "its id is ")
 			return code != "" && id != "" && strings.Contains(f.runAsProvider("invitation", "list"), id)

@@ -110,7 +110,7 @@ func forwardTo(network, address string) http.Handler {
 		return outbound.Dial(new(net.Dialer), ctx, network, address)
 	}}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		body, _ := io.ReadAll(r.Body) // the server may close the body while the transport still reads it
+		body, _ := io.ReadAll(r.Body) // read the body first, since the server may close it while the transport is reading
 		r.Body = io.NopCloser(strings.NewReader(string(body)))
 		backend.ServeHTTP(w, r)
 	})

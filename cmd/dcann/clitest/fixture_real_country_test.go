@@ -22,10 +22,10 @@ type realCountry struct {
 // configuredServer is a server that a test can start and stop.
 type configuredServer struct {
 	country               *realCountry
-	words                 string // the subcommand that runs it
+	words                 string // the subcommand that runs the server
 	config, data, backups string
 	needsOthers           bool              // the server never becomes ready, since the tests give it no accreditation or identity provider
-	running               backgroundCommand // nil while it is stopped
+	running               backgroundCommand // nil while the server is stopped
 }
 
 func newRealCountry(t *testing.T) *realCountry {

@@ -30,7 +30,8 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 	startOn(file)
 
 	snapshot = func() {
-		time.Sleep(time.Microsecond) // wait for running transactions: virtual time advances only once they end
+		// This sleep waits for the running transactions, because virtual time advances only once they have ended.
+		time.Sleep(time.Microsecond)
 		rows, err := os.ReadFile(file)
 		d.check(errors.Join(err, os.WriteFile(file+".snapshot", rows, 0o600)))
 	}

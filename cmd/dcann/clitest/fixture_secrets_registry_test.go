@@ -251,7 +251,8 @@ func leakOnlineKey(t *testing.T) leak {
 	oldTimestamp := textOf(b.file("zone/timestamp.json"))
 
 	return leak{
-		useOld: func() error { // a mirror gives a new client a timestamp that is signed with the old key
+		// A mirror serves a timestamp signed with the old key to a new client.
+		useOld: func() error {
 			client := newPerson(t, "http://127.0.0.1:1")
 			rogue.Must(0, os.CopyFS(client.file("mirror"), os.DirFS(b.file("zone"))))
 			client.writeFile("mirror/timestamp.json", oldTimestamp)

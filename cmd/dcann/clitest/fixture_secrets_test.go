@@ -9,7 +9,7 @@ import (
 type leak struct {
 	useOld  func() error // uses the stolen secret, or something signed with it
 	remedy  func()       // replaces the secret as the manual describes
-	refusal string       // a regular expression for the error of useOld after the remedy
+	refusal string       // a regular expression that matches the error from useOld after the remedy
 	useNew  func() error // uses the replacement secret
 }
 

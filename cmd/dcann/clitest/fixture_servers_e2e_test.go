@@ -30,12 +30,13 @@ import (
 // serverCase describes one kind of server that is built on package server.
 type serverCase struct {
 	name, command string
-	settings      string // YAML; paths are relative to a subdirectory of the fixture's directory
-	alias         string // the alternative name of the server's listen address setting
-	ignoredEnv    string // environment variables that the server must ignore, without the DCANN_ prefix
-	probePrefix   string // the path prefix of /livez and /readyz
-	organisation  string // the identifier of the organisation that runs it, if any
-	detectedAs    string // the kind that "dcann config check" reports, if the settings also fit another server
+	// The settings are YAML. Their paths are relative to a subdirectory of the fixture's directory.
+	settings     string
+	alias        string // the alternative name of the setting for the server's listen address
+	ignoredEnv   string // environment variables that the server must ignore, without the DCANN_ prefix
+	probePrefix  string // the path prefix of /livez and /readyz
+	organisation string // the ID of the organisation that runs the server, if any
+	detectedAs   string // the kind that "dcann config check" reports, if the settings also fit another server
 
 	dir string
 }
@@ -153,7 +154,8 @@ func (s serverCase) checkProcess(t *testing.T) {
 	await(testkit.ConditionAsErrorFunc("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
-	if s.organisation != "" { // a damaged cache fails every look-up
+	// A damaged cache makes every lookup fail.
+	if s.organisation != "" {
 		damaged := s.file("of-variable/resolver/evidence/" + strings.Repeat("0", 64))
 		if err := os.MkdirAll(filepath.Dir(damaged), 0o700); err != nil {
 			t.Fatal(err)

@@ -184,7 +184,7 @@ func TestPassportCloseDeletesNothingIfExportFails(t *testing.T) {
 		d.newVault.intercept(badGateway) // makes --abandon necessary
 
 		closeArgs := []string{"passport", "close", "--out", d.phone.file("last.zip"), "--yes", "--abandon"}
-		for _, ending := range []string{"/", "/2026.json"} { // fail the listing, then the download
+		for _, ending := range []string{"/", "/2026.json"} { // first make the listing fail, and then the download
 			d.oldVault.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 				if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/s/") && strings.HasSuffix(r.URL.Path, ending) {
 					w.WriteHeader(http.StatusBadGateway)

@@ -49,7 +49,8 @@ func TestMoveCanUseExportIfOldVaultIsDown(t *testing.T) {
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		successor := d.moveAndGetSuccessor(d.phone, move...)
 		d.expectShopReads(successor, "shoes")
-		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON") // the repeated move did not restore it
+		// The repeated move has not restored the deleted file.
+		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON")
 
 		d.phone.mustRun("vault", "undelete", "purchases/a:b/CON")
 

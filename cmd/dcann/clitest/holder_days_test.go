@@ -62,7 +62,8 @@ func TestMoveAbroadCompletesOnlyAfterRecoveryWindow(t *testing.T) {
 		e.useRealWindow("xa")
 		e.do("xa", replacePhone)
 		move := e.in("xa", "move --yes --key ./next --to xb")
-		expectFound := func(country string) { // retries, because a node's last checkpoint is stale just after a restart
+		// expectFound retries, because a node's last checkpoint is stale just after a restart.
+		expectFound := func(country string) {
 			testkit.RetryUntilOK(t, func() error { return e.tryLine("resolve --wallet %s %s", t.TempDir(), e.id) })
 			e.expectFound(country)
 		}

@@ -28,7 +28,7 @@ func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 		// Replace the second file with a socket. The first must still be stored.
 		dir := testkit.SocketDir(t)
 		put[4] = filepath.Join(dir, "b")
-		socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
+		socket, err := net.Listen("unix", put[4]) // not even root can open a socket as a file
 		d.check(err)
 		defer socket.Close()
 

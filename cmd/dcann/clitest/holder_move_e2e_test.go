@@ -145,7 +145,7 @@ func TestFilesAreMergedWhenUndoneMoveIsCancelled(t *testing.T) {
 func TestWalletCanResumeMoveOfEarlierRelease(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.oldVault.dropFromFolderRequests("path", "to", "freeze") // so that neither gate records the move
+		d.oldVault.dropFromFolderRequests("path", "to", "freeze") // without these fields, neither gate records the move
 		d.newVault.dropFromFolderRequests("from", "room")
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.oldVault.dropFromFolderRequests()

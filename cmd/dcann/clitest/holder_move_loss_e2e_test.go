@@ -146,7 +146,8 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		d.useWebDAVUpstream(d.newVault) // a gate remembers deletions for four days, unless it has an upstream
+		// Use an upstream, because a gate without one would remember the deletion for four days.
+		d.useWebDAVUpstream(d.newVault)
 		d.interruptAfterDeposit(d.moveArgs()...)
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
 
@@ -182,7 +183,7 @@ func TestMoveSkipsUnreadableFileIfGateLacksDigests(t *testing.T) {
 
 		d.laptop.mustRun("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
 		d.laptop.mustRun("vault", "rm", "--yes", "purchases/2026.json")
-		failReads("missing") // matches every file, as in a storage outage
+		failReads("missing") // this matches every file, and so simulates a storage outage
 		d.laptop.expectExit(program.ExitUnavailable, "copy purchases/0-missing", append(d.moveArgs(), "--abandon")...)
 
 		d.oldVault.intercept(nil)

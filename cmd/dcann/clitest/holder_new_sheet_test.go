@@ -54,7 +54,8 @@ func TestNewSheetInvalidatesOldSheetAndOtherDevices(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
 		kept := d.approve(p)
-		p.runLine("passport check %s", id) // saves a proof, so that the wallet notices if the sheet's finder makes a change
+		// Save a proof, so that the wallet notices a change made by whoever finds the sheet.
+		p.runLine("passport check %s", id)
 		finder := p.secondDevice(d)
 		findersGrant := d.approve(finder)
 

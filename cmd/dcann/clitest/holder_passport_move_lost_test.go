@@ -218,7 +218,8 @@ func TestResolverRejectsMoveByKeyThatRestoreRevived(t *testing.T) {
 		e.do("xa", "move --wallet ./stolen --key ./phone --to xc")
 		time.Sleep(time.Minute) // let the cached response expire
 		e.expectExit(1, "has lost it in a restore", resolve...)
-		e.expectExit(1, "has lost it in a restore", resolve...) // again, with xc's response cached
+		// The lookup fails again when xc's response is cached.
+		e.expectExit(1, "has lost it in a restore", resolve...)
 
 		e.do("xc", replacePhone+" --wallet ./spare")
 		time.Sleep(time.Minute)

@@ -24,11 +24,12 @@ type Provider struct {
 
 	ID        registry.ID
 	Key       jws.Signer        // the signing key at startup
-	KeyID     string            // as configured; may be empty
+	KeyID     string            // the configured key ID, which may be empty
 	ReloadKey func() jws.Signer // gate.Config.ReloadKey
 	self      atomic.Pointer[ProvedIdentity]
 
-	lastProved atomic.Pointer[ResolvedRecord] // the provider's record, for callers that must not wait for a registry; nil at first
+	// lastProved is the provider's record, for callers that must not wait for a registry. It is nil until the first proof.
+	lastProved atomic.Pointer[ResolvedRecord]
 	rotation   atomic.Pointer[rotationCheck]
 
 	watchedOrgStatus registry.OrgStatus // the status that RefreshRecord last saw; only RefreshRecord uses it
@@ -40,7 +41,8 @@ type ProvedIdentity struct {
 	rows.Identity
 	signer  jws.Signer // the private half of Key
 	issuers []Issuer   // the current issuer, followed by the former issuer if there is one
-	asOf    time.Time  // the time of the identity's proof; zero if it was loaded from the store
+	// asOf is the time of the identity's proof. It is zero if the identity was loaded from the store.
+	asOf time.Time
 }
 
 func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) *ProvedIdentity {
@@ -191,7 +193,7 @@ func (pv *Provider) replaceIdentity(next rows.Identity, signer jws.Signer, asOf 
 	for {
 		old := pv.self.Load()
 		if old != nil {
-			next.Base = old.Base // derived from the issuer, so exclude it from the comparison
+			next.Base = old.Base // Base is derived from the issuer, so exclude it from the comparison
 			if old.Identity == next || asOf.Before(old.asOf) {
 				return false
 			}

@@ -41,7 +41,9 @@ type Sweeper struct {
 	Retention *grants.Pruner
 	Now       func() time.Time
 
-	failedAt sync.Map // job key -> time.Time of its last failure. Not stored, so that a wrong clock cannot postpone a job for good.
+	// failedAt maps a job's key to the time.Time of the job's last failure. It is kept only in memory, so that a wrong clock
+	// cannot postpone a job forever.
+	failedAt sync.Map
 }
 
 // retryJobAfter is the delay before a failed job is retried. The jobs in sweepRun.postponed are retried sooner, by the next
@@ -50,7 +52,8 @@ const retryJobAfter = 10 * time.Minute
 
 // RunAllDueMaintenance runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *Sweeper) RunAllDueMaintenance(ctx context.Context) error {
-	_, _ = m.Provider.Record(ctx) // refreshes the proven time; on failure, the jobs that depend on that time wait
+	// This call refreshes the proven time. If it fails, the jobs that depend on that time wait.
+	_, _ = m.Provider.Record(ctx)
 
 	month, err := m.Meter.MonthDueForStorageScan(ctx)
 	if month != "" {
@@ -150,7 +153,9 @@ type sweepRun struct {
 	// postponed holds the keys of failed receipt jobs, and of erase jobs that returned grants.ErrUndecided. The next sweep
 	// retries them without the usual delay, because a company is waiting for each.
 	postponed map[string]bool
-	timedOut  map[registry.Country]bool // registries that timed out during an erase; further erases for these countries are skipped
+	// timedOut holds the countries whose registry timed out during an erasure. The sweep skips further erasures in these
+	// countries.
+	timedOut map[registry.Country]bool
 }
 
 // runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. It returns an error only if the store
@@ -181,7 +186,7 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 		}
 
 		jobErr := m.runJob(ctx, j.Kind, j.Subject)
-		if errors.Is(jobErr, grants.ErrUndecided) { // the lookup has logged why
+		if errors.Is(jobErr, grants.ErrUndecided) { // the lookup has already logged the reason
 			run.postponed[j.Key] = true
 			run.timedOut[registry.ID(j.Subject).Country()] = errors.Is(jobErr, grants.ErrRegistryTimeout)
 			return nil
@@ -216,7 +221,8 @@ func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
 	if !m.Deleter.UsesUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
-	return kind == rows.JobErase || kind == rows.JobDropUnused // JobDropUnused lists a folder, and listing removes old scratch files
+	// JobDropUnused counts too, because it lists a folder, and a listing removes old scratch files.
+	return kind == rows.JobErase || kind == rows.JobDropUnused
 }
 
 func (m *Sweeper) finishJob(ctx context.Context, j rows.Job) error {

@@ -88,7 +88,7 @@ func (o *DeletionGuard) PruneOldHeartbeats(ctx context.Context) {
 
 	pause := heartbeatInterval
 	for timeutil.Sleep(ctx, pause) {
-		if !o.hasWrittenHeartbeat() { // a copy must not modify the bucket
+		if !o.hasWrittenHeartbeat() { // a gate on a copied store must not modify the bucket
 			continue
 		}
 

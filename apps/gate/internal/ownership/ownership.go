@@ -18,9 +18,9 @@ import (
 // stores, but may have the same bucket or upstream. A file that is garbage in one store can be live in the other.
 
 const (
-	heartbeatInterval = 10 * time.Second // between two renewals of the bucket's heartbeat
+	heartbeatInterval = 10 * time.Second // the time between two renewals of the bucket's heartbeat
 	heartbeatWatch    = 25 * time.Second // the gates are considered stopped once their heartbeat is unchanged for this long
-	rivalMemory       = 5 * time.Minute  // how long deletions are suspended after seeing another store's heartbeat
+	rivalMemory       = 5 * time.Minute  // how long the gate suspends deletions after it sees another store's heartbeat
 	listingWait       = 3 * time.Second  // how long a new gate waits to be added to the store's owners
 )
 
@@ -50,8 +50,9 @@ type CopiedStoreRow struct {
 	// starts with that journal.
 	Heir string `cbor:",omitempty"`
 
-	Behind bool   `cbor:",omitempty"` // written by DetectAndFlagCopiedStore, not by a restore
-	Branch string `cbor:",omitempty"` // the copy's random name, set only if Behind is true; a restored store has a new ID instead
+	Behind bool `cbor:",omitempty"` // true if DetectAndFlagCopiedStore wrote this row, false if a restore did
+	// Branch is a random name for the copy. It is set only if Behind is true, because a restored store has a new ID instead.
+	Branch string `cbor:",omitempty"`
 }
 
 // DeletionGuard decides whether the gate's jobs may delete files, and renews the gate's heartbeat in the bucket.
@@ -67,7 +68,7 @@ type DeletionGuard struct {
 
 	mu             sync.Mutex
 	wroteHeartbeat bool      // this gate has written a heartbeat to the bucket
-	rivalUntil     time.Time // deletions are suspended until then (monotonic clock)
+	rivalUntil     time.Time // deletions are suspended until this time, by the monotonic clock
 	failure        error     // result of the last heartbeat renewal
 }
 

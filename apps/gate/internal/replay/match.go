@@ -21,9 +21,9 @@ import (
 // and the rows into parts by alias, and matches one part at a time. It reads the journal and the store once each.
 type matcher struct {
 	entries spool.Spool // journal entries in text form
-	rows    spool.Spool // alias + " " + key
+	rows    spool.Spool // each line is an alias, a space and a row's key
 	named   []bool      // Bloom filter of the entries' aliases; nil until the first entry
-	erases  bool        // some entry erases a customer
+	erases  bool        // true if any entry erases a customer
 }
 
 const (

@@ -39,7 +39,8 @@ type Replayer struct {
 	tempDir       string
 	AlreadyStored map[string]bool // entries to skip, in text form, because the store already has them
 
-	AppliedEndings, AppliedOthers int // how many grant endings, and how many other entries, changed the store
+	// AppliedEndings counts the grant endings that changed the store. AppliedOthers counts the other entries that changed it.
+	AppliedEndings, AppliedOthers int
 }
 
 // New returns a Replayer for a store. A long journal needs a temporary file in tempDir.
@@ -335,7 +336,8 @@ func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, 
 	}
 
 	if live := t.File(at); live != nil && gone(*live) {
-		key := r.trash.ReplaceFileWithoutJournal(t, at, nil, rows.Usage{}, 0) // move it to the trash, where the loop below drops it
+		// Move the live version to the trash. The loop below drops it from there.
+		key := r.trash.ReplaceFileWithoutJournal(t, at, nil, rows.Usage{}, 0)
 		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {

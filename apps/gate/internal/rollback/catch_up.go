@@ -26,7 +26,8 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 	}
 
 	changed, err := gd.replayFrom(ctx, offset, awaited)
-	gd.state.Store(new(*gd.state.Load())) // same value, new pointer: ReadFromVerifiedStore then repeats concurrent reads
+	// Store the same value under a new pointer. The changed pointer makes ReadFromVerifiedStore repeat any concurrent reads.
+	gd.state.Store(new(*gd.state.Load()))
 	lineErr, damaged := errors.AsType[*journal.LineError](err)
 	if damaged {
 		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"

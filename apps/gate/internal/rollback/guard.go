@@ -58,15 +58,18 @@ type Guard struct {
 	// entries have reached the journal. The next heartbeat deletes these rows.
 	journaledKeys []string
 
-	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
+	// checkLock is a mutex that supports a timeout. It is held during a verification, and guards the fields below.
+	checkLock chan struct{}
 	// The first replay sets needsReplay and stampsMissing to false.
 	needsReplay   bool
 	stampsMissing bool // the gate's last run saved no stamps for this store
 
 	lastHeartbeat  time.Time
-	journalWarning string           // reported by Check until the gate restarts
-	stopped        map[string]int64 // journal ID -> size, for the gates that the last verification found stopped
-	closing        bool
+	journalWarning string // reported by Check until the gate restarts
+	// stopped has an entry for each gate that was stopped at the last verification. It maps the ID of the gate's journal to the
+	// journal's size.
+	stopped map[string]int64
+	closing bool
 }
 
 // RestoreState is the part of the store's restore and rollback history that request handling depends on.
@@ -120,7 +123,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	case !hasCustomers: // another store, without customers
 		gd.stampsMissing = true
 		lastRun.LastWrite = 0
-	case lastRun.IsDataMissingFrom(storeRow): // an older store, allowed by gate.Config.AcceptLoss: treat it as rolled back
+	case lastRun.IsDataMissingFrom(storeRow): // gate.Config.AcceptLoss allows this older store, so treat it as rolled back
 		gd.stamps.resume(lastRun.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
@@ -247,7 +250,8 @@ var errUnverified = errors.New("the gate cannot use its store until it has check
 // Update implements storage.Rows. It runs fn only on a verified store, and appends fn's entries to the journal after the
 // commit.
 func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	for range 100 { // many attempts, because each new connection of a growing pool raises the generation
+	// Allow many attempts, because each new connection of a growing pool raises the store's generation, and so forces a retry.
+	for range 100 {
 		if err := gd.ensureVerified(ctx); err != nil {
 			return err
 		}
@@ -287,7 +291,7 @@ func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 
 	if err := gd.journal.Append(committed.entries...); err != nil {
 		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
-		return nil // the update is committed, and its jobs will append the entries later
+		return nil // the update is committed, and its jobs will append the journal entries later
 	}
 
 	gd.mu.Lock()

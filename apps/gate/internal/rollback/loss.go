@@ -25,8 +25,8 @@ const (
 // MissingData is a part of the gate's data that is missing.
 type MissingData struct {
 	Part      string
-	Cause     string // for the operator; includes advice on finding the data
-	LastWrite int64  // when that data was last written, in Unix seconds; 0 if unknown
+	Cause     string // a message for the operator, with advice on finding the data
+	LastWrite int64  // when the missing data was last written, in Unix seconds; 0 if unknown
 }
 
 // DataMissingError wraps ErrDataMissing. Its message lists the cause of each loss, and gives the --accept-loss argument that

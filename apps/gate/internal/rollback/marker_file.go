@@ -110,7 +110,7 @@ func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 // if the migration or restore happened after the gate's last write.
 func (f MarkerFile) IsDataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
-	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // nothing to lose, or the same store
+	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // there is no data to lose, or the store is the same
 		return false
 	case f.store == "": // without a marker file, only an empty store is certain to lack the data
 		return storeRow.IsStoreUnused()

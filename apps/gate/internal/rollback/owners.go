@@ -14,7 +14,8 @@ import (
 
 // ownersRow lists the owners of a store.
 type ownersRow struct {
-	Store    string // rows.StoreInfo.StoreID; a restored store has a new ID, which invalidates this row
+	// Store is rows.StoreInfo.StoreID. A restore changes that ID, and so invalidates this row.
+	Store    string
 	Journals []string
 	Branch   string `cbor:",omitempty"` // see DatabaseCopyName
 }

@@ -41,10 +41,13 @@ const (
 
 // LossHistory is the row that records what the store has lost through restores and rollbacks.
 type LossHistory struct {
-	Lost    [][2]int64       `cbor:",omitempty"` // [from, to] in Unix seconds, oldest first
-	Waiting map[string]int64 `cbor:",omitempty"` // ID of a journal that is not yet replayed -> time of the restore
+	// Lost lists the periods whose writes were lost, oldest first. Each is [from, to] in Unix seconds.
+	Lost [][2]int64 `cbor:",omitempty"`
+	// Waiting maps the ID of each journal that has not been replayed yet to the time of the restore.
+	Waiting map[string]int64 `cbor:",omitempty"`
 
-	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
+	// Incomplete is the time of the last restore from a backup for which a journal was missing.
+	Incomplete int64 `cbor:",omitempty"`
 }
 
 // AddDataLossPeriod records a time span in which writes were lost, and merges it with any overlapping spans. The new span must end
@@ -154,13 +157,14 @@ func (gd *Guard) verify(ctx context.Context) error {
 		var stopped map[string]int64 // the gates that have shut down cleanly
 		err := gd.stamps.store.View(ctx, func(t *rows.Txn) error {
 			behind = gd.stamps.storeIsBehind(t, seen)
-			t.Get(rows.KeyGate, &storeRow) // read before rows.KeyRollbacks, which is written together with it
+			// Read rows.KeyGate before rows.KeyRollbacks. The two rows are written together.
+			t.Get(rows.KeyGate, &storeRow)
 			t.Get(rows.KeyRollbacks, &past)
 			t.Get(rows.PrefixJournalOffset+gd.journal.ID(), &offset)
 			stopped = stoppedGates(t)
 			gd.stamps.recordHasCustomers(t)
 			if mustAddOwners(t, gd.stamps.storeID, gd.journal.ID()) {
-				gd.dirty.Store(true) // forces a heartbeat, which adds the new gate to the owners without delay
+				gd.dirty.Store(true) // force a heartbeat, which immediately adds the new gate to the store's owners
 			}
 			return nil
 		})
@@ -298,7 +302,8 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
-	journaledKeys := gd.journaledKeys // read before the journal's size, so entries past the stored offset keep their jobs
+	// Read these keys before the journal's size, so that entries beyond the stored offset keep their jobs.
+	journaledKeys := gd.journaledKeys
 	gd.mu.Unlock()
 
 	// Read the journal's size first, and the stamps afterwards. An entry is appended only after it was committed or became

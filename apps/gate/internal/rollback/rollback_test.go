@@ -83,9 +83,10 @@ func TestOverlappingDataLossPeriodsAreMerged(t *testing.T) {
 func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 	now := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 	for name, test := range map[string]struct {
-		stamp        int64
-		otherIdle    time.Duration    // the age of the other gate's heartbeat
-		stopped      map[string]int64 // the other gate's journal size at its clean stop; the stored offset is 100
+		stamp     int64
+		otherIdle time.Duration // the age of the other gate's heartbeat
+		// stopped holds the size of the other gate's journal when that gate stopped cleanly. The stored offset is 100.
+		stopped      map[string]int64
 		lost, paused bool
 	}{
 		"no loss":                     {stamp: 5},

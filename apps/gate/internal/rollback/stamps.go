@@ -28,7 +28,7 @@ import (
 //
 // To remember the stamps across restarts, the gate saves them in the marker file, a small file beside the journal.
 type stamps struct {
-	store     rows.Store // not wrapped by the Guard
+	store     rows.Store // the underlying store, without the Guard's checks
 	journal   string     // the journal's id
 	storeID   string     // rows.StoreInfo.StoreID
 	now       func() time.Time
@@ -226,8 +226,8 @@ type stampedTx struct {
 	storage.Tx
 	wrote             bool
 	wroteCustomerData bool     // the transaction has written a row under a prefix in customerData
-	entries           []string // to append to the journal after the commit
-	jobKeys           []string // keys of the job rows that append the entries if the gate crashes first
+	entries           []string // the entries to append to the journal after the commit
+	jobKeys           []string // keys of the jobs that will append the entries if the gate crashes before appending them
 }
 
 var _ journal.EntryCollector = (*stampedTx)(nil)

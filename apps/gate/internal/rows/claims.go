@@ -30,7 +30,9 @@ const (
 	ClaimAssigned  ClaimState = "assigned" // the provider has given the folder to the customer
 	ClaimLeftovers ClaimState = "left"     // the Folder row is deleted, but the upstream may still have files
 	ClaimUncertain ClaimState = "doubted"  // an erasure skipped the folder, because it may belong to another customer
-	ClaimReleased  ClaimState = "released" // the folder is deleted or unassigned. The row stays, so that a replay skips older entries
+	// ClaimReleased means that the folder was deleted or unassigned. The row is kept, so that a replay skips older journal
+	// entries.
+	ClaimReleased ClaimState = "released"
 )
 
 // IsHeld reports whether the claim was recorded, and not released.

@@ -15,9 +15,10 @@ type JobKind string
 // The kinds of jobs. Each comment describes the job, and then gives the format of its subject.
 const (
 	// Files and folders.
-	JobDeleteBlob JobKind = "blob"   // delete a blob (a file's content) that no row refers to; subject: blob name
-	JobPurge      JobKind = "purge"  // purge an item from the trash; subject: passport + "/" + item ID
-	JobDropUnused JobKind = "unused" // remove an empty folder that the customer's record never listed; subject: its path
+	JobDeleteBlob JobKind = "blob"  // delete a blob (a file's content) that no row refers to; subject: blob name
+	JobPurge      JobKind = "purge" // purge an item from the trash; subject: passport + "/" + item ID
+	// JobDropUnused removes an empty folder that the customer's record never listed. The subject is the folder's path.
+	JobDropUnused JobKind = "unused"
 	JobAccept     JobKind = "accept" // confirm to the registry that the vault hosts a public strand; subject: folder path
 
 	// Grants and the revocation journal.
@@ -27,9 +28,11 @@ const (
 	JobReceipt    JobKind = "receipt" // sign the final receipt of a grant that ended without one; subject: grant ID
 
 	// Erasure. Only earlier releases schedule JobOrphans and JobWipe.
-	JobErase   JobKind = "erase"   // finish erasing a customer; subject: passport
-	JobOrphans JobKind = "orphans" // delete an erased customer's leftover blobs or folders; subject: alias [+ " " + period]
-	JobWipe    JobKind = "wipe"    // overwrite deleted rows in the store's file; no subject
+	JobErase JobKind = "erase" // finish erasing a customer; subject: passport
+	// JobOrphans deletes an erased customer's leftover blobs or folders. The subject is the customer's alias, optionally followed
+	// by a space and a period (see files.StorageOwner).
+	JobOrphans JobKind = "orphans"
+	JobWipe    JobKind = "wipe" // overwrite deleted rows in the store's file; no subject
 )
 
 // Job is the parsed key of a job's row.
@@ -68,7 +71,7 @@ const LeaseTTL = 10 * time.Minute
 
 // Lease records which gate is running a background task. It only prevents duplicate work, so a wrong clock does no harm.
 type Lease struct {
-	Journal string // identifies the gate, by its revocation journal's ID
+	Journal string // the ID of the gate's revocation journal, which identifies the gate
 	Renewed int64
 }
 

@@ -32,9 +32,13 @@ import (
 
 // The format versions of the store and its backups.
 const (
-	FormatFirst = 1 // also the format of every journal. Format 2 adds grants with shapes, subscriptions, and mapped folders
+	// FormatFirst is the first format of the store, and the format of every journal. Format 2 adds mapped folders, subscriptions,
+	// and grants with shapes.
+	FormatFirst = 1
 
-	FormatSecrets = 3 // tokens are signed with StoreInfo.Tokens. A gate raises its store to this format when it starts
+	// FormatSecrets is the format in which tokens are signed with StoreInfo.Tokens. A gate upgrades its store to this format at
+	// startup.
+	FormatSecrets = 3
 	FormatNewest  = FormatSecrets
 )
 
@@ -55,45 +59,54 @@ const (
 	KeyRollbacks      = "!rollbacks" // rollback.LossHistory
 	KeyStopped        = "!stopped"   // map from journal ID to rollback.cleanStop
 
-	PrefixAccount        = "a/"  // + passport or company ID: Account
-	prefixSubscriber     = "b/"  // + path + " " + grant ID: no value; indexes subscribed grants
-	PrefixGrantFeed      = "c/"  // + company + "/" + time: vault.Change; + company + "~": the newest time in that list
-	PrefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for maintenance.Sweeper
-	PrefixUncounted      = "e/"  // + path + " " + grant ID: number of file changes not yet in the grant feed
-	PrefixFile           = "f/"  // + path + "/" + file name: File
-	PrefixGrant          = "g/"  // + grant ID: Grant; + grant ID + "/" + path: grant.Accesses
-	PrefixHolderFolder   = "h/"  // + passport + "/" + path: the folder's ID
-	PrefixInvitation     = "i/"  // + hash of the code: expiry time, or a string if the invitation has folders
-	PrefixGrantTexts     = "j/"  // + grant ID: SignedGrantAndReceipts
-	PrefixInvitationInfo = "k/"  // + hash of the code: accounts.InvitationRow
-	PrefixHolderGrant    = "l/"  // + passport + "/" + grant ID: indexes grants by holder
-	PrefixCustomer       = "m/"  // + passport: accounts.CustomerRow
-	PrefixChangeCount    = "n/"  // + grant ID: GrantChangeCount
-	PrefixOpenGrant      = "o/"  // + path + " " + grant ID: indexes open grants by folder
-	PrefixStrandFolder   = "p/"  // + path: Folder
-	PrefixUsage          = "q/"  // + passport + "/" + month: accounts.MonthlyUsageRow
-	PrefixReceipt        = "r/"  // + passport or company ID + "/" + time: a receipt; + ID + "~": the newest time in that list
-	PrefixDisclosure     = "s/"  // + path + " " + digest: the encoded disclosure
-	PrefixTrash          = "t/"  // + passport + "/" + id: TrashItem
-	PrefixAssertion      = "u/"  // + hash of client and jti: when the used assertion expires
-	PrefixHeartbeat      = "v/"  // + journal ID: the time of that gate's last heartbeat
-	PrefixJournalOffset  = "w/"  // + journal ID: the offset up to which the store has the entries; + ID + "/" + slot: a stamp
+	PrefixAccount    = "a/" // + passport or company ID: Account
+	prefixSubscriber = "b/" // + path + " " + grant ID: no value; indexes subscribed grants
+	// PrefixGrantFeed + company + "/" + time holds a vault.Change. PrefixGrantFeed + company + "~" holds the time of the
+	// company's newest change.
+	PrefixGrantFeed = "c/"
+	PrefixJob       = "d/" // + time + "/" + kind + "/" + subject: a job for maintenance.Sweeper
+	PrefixUncounted = "e/" // + path + " " + grant ID: number of file changes not yet in the grant feed
+	PrefixFile      = "f/" // + path + "/" + file name: File
+	// PrefixGrant + grant ID holds a Grant. PrefixGrant + grant ID + "/" + path holds a grant.Accesses.
+	PrefixGrant          = "g/"
+	PrefixHolderFolder   = "h/" // + passport + "/" + path: the folder's ID
+	PrefixInvitation     = "i/" // + hash of the code: expiry time, or a string if the invitation has folders
+	PrefixGrantTexts     = "j/" // + grant ID: SignedGrantAndReceipts
+	PrefixInvitationInfo = "k/" // + hash of the code: accounts.InvitationRow
+	PrefixHolderGrant    = "l/" // + passport + "/" + grant ID: indexes grants by holder
+	PrefixCustomer       = "m/" // + passport: accounts.CustomerRow
+	PrefixChangeCount    = "n/" // + grant ID: GrantChangeCount
+	PrefixOpenGrant      = "o/" // + path + " " + grant ID: indexes open grants by folder
+	PrefixStrandFolder   = "p/" // + path: Folder
+	PrefixUsage          = "q/" // + passport + "/" + month: accounts.MonthlyUsageRow
+	// PrefixReceipt + ID + "/" + time holds a receipt of the passport or company with that ID. PrefixReceipt + ID + "~" holds the
+	// time of its newest receipt.
+	PrefixReceipt    = "r/"
+	PrefixDisclosure = "s/" // + path + " " + digest: the encoded disclosure
+	PrefixTrash      = "t/" // + passport + "/" + id: TrashItem
+	PrefixAssertion  = "u/" // + hash of client and jti: when the used assertion expires
+	PrefixHeartbeat  = "v/" // + journal ID: the time of that gate's last heartbeat
+	// PrefixJournalOffset + journal ID holds the offset up to which the store has that journal's entries. PrefixJournalOffset +
+	// journal ID + "/" + slot holds a stamp.
+	PrefixJournalOffset  = "w/"
 	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Row
 	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when grants.Pruner next checks the grant
 	PrefixUpstreamFolder = "z/"  // + path: the upstream folder's name, if that name is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the folder's strand still needs a new acceptance
 	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: FolderClaim
 	PrefixReservedClaim  = "zd/" // + alias of a folder + "//" + alias of a passport: a reserved FolderClaim
-	PrefixFolderPath     = "zf/" // + upstream folder whose name is not a valid path: the path that maps to it
-	PrefixInvitationID   = "zi/" // + invitation ID: the hash of its code; earlier releases store none
+	PrefixFolderPath     = "zf/" // + upstream folder: the folder's path. Only for a folder whose name is not a valid path.
+	PrefixInvitationID   = "zi/" // + invitation ID: the hash of the invitation's code. Earlier releases omit this row.
 	PrefixReplayed       = "zj/" // + journal ID: journal.ReplayPosition
-	PrefixLeftovers      = "zl/" // + alias of a passport + "/" + deleted folder that the upstream may still have: LeftoverFilesReason
-	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of its passport
+	// PrefixLeftovers + alias of a passport + "/" + folder holds a LeftoverFilesReason. The folder has been deleted, but the
+	// upstream may still have it.
+	PrefixLeftovers      = "zl/"
+	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of the customer's passport
 	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
 	PrefixPass           = "zp/" // + name of a pass: storewalk.PassState
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the folder exists at the upstream
-	PrefixInvitedFolder  = "zt/" // + upstream folder: the code hash of the latest invitation for it
+	PrefixInvitedFolder  = "zt/" // + upstream folder: the hash of the code of the folder's latest invitation
 	PrefixInvitedAccount = "zu/" // + alias of an account in an imported account list: accounts.listedAccount
 
 	PrefixErasedRows  = "ze/rows/"  // + time + random: erase.QueuedErasure, queued for a scan of the store
@@ -129,15 +142,17 @@ type Account struct {
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
-	Log    string `cbor:",omitempty"` // origin of the log that proved the record; earlier releases omit Log and Mark
-	Mark   []byte `cbor:",omitempty"` // the resolver's summary of the record; see lookups/restore.go
+	// Log is the origin of the log that proved the record. Earlier releases store neither Log nor Mark.
+	Log  string `cbor:",omitempty"`
+	Mark []byte `cbor:",omitempty"` // the resolver's summary of the record; see lookups/restore.go
 
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last folder
 	Erasing           bool  `cbor:",omitempty"`
 	Live, Held        Usage // Held is Live plus the trash
 	Grants            int64 // number of live or paused grants
-	Day, Deposits     int64 // the day of the last grant upload, counted from 1970, and the number of uploads on that day
+	// Day is the day of the last grant upload, counted from 1970. Deposits is the number of uploads on that day.
+	Day, Deposits int64
 
 	Counter  int64 `cbor:",omitempty"` // orders the account's journal entries and file versions
 	BlockAct int64 `cbor:",omitempty"` // the counter of the last block or unblock
@@ -184,8 +199,8 @@ type Folder struct {
 	Usage    Usage             // includes the folder itself and its files
 	Created  int64
 	Used     bool   `cbor:",omitempty"` // the folder has been used, so JobDropUnused must not remove it
-	Deleted  string `cbor:",omitempty"` // ID of its TrashItem; empty unless it is deleted
-	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
+	Deleted  string `cbor:",omitempty"` // ID of the folder's TrashItem, or empty if the folder is not deleted
+	Act      int64  `cbor:",omitempty"` // the counter of the folder's last delete or undelete
 
 	// The state of the strand's move from or to another vault, as in vault.Place.
 	From, To        *vault.End `cbor:",omitempty"`
@@ -235,14 +250,16 @@ type File struct {
 	Blob     string
 	Size     int64
 	Type     string
-	Modified int64  // when it was stored; for conditional requests
-	Given    *int64 `cbor:",omitempty"` // modification time supplied by the holder; for listings
-	SHA256   []byte `cbor:",omitempty"` // missing for a file from an earlier release, until the integrity check has read it
+	Modified int64  // when the file was stored. Conditional requests use this time.
+	Given    *int64 `cbor:",omitempty"` // the modification time that the holder supplied. Listings show this time.
+	// SHA256 is missing if an earlier release stored the file and the integrity check has not read the file yet.
+	SHA256 []byte `cbor:",omitempty"`
 
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
-	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
+	Act     int64 `cbor:",omitempty"` // the counter of this version's last delete or undelete
 
-	Lost *LostFileVersions `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see replay.fileHistory
+	// Lost is set by a replay if this version stands in for newer versions that were lost. See replay.fileHistory.
+	Lost *LostFileVersions `cbor:",omitempty"`
 }
 
 // LostFileVersions describes the file versions that the store has lost. It holds the counters of the newest delete and the

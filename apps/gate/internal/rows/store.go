@@ -22,7 +22,8 @@ type Store struct {
 	cache *rowCache
 
 	// After a commit, Update starts background work in these queues. Either may be nil.
-	CountQueue  *tasks.Queue // counts file changes for subscribed grants; a task's key is a row key under PrefixUncounted
+	// CountQueue counts the file changes for subscribed grants. A task's key is the key of a row under PrefixUncounted.
+	CountQueue  *tasks.Queue
 	NoticeQueue *tasks.Queue // notifies companies of new receipts; keyed by company
 }
 
@@ -47,7 +48,8 @@ type Txn struct {
 	// nil. If the grant has gained another receipt since then, grants.Receipts.add signs a new receipt.
 	Presigned *grant.Receipt
 
-	Actor    registry.ID   // the client that requested the update, if any. It is not notified of its own actions.
+	// Actor is the client that requested the update, if any. The gate does not notify a client of the client's own actions.
+	Actor    registry.ID
 	toCount  []string      // keys for Store.CountQueue
 	toNotify []registry.ID // companies for Store.NoticeQueue
 }

@@ -9,13 +9,16 @@ import (
 
 // StoreInfo describes the store as a whole.
 type StoreInfo struct {
-	Format    int
-	Provider  registry.ID
-	Secret    []byte // random, set at the first start. Before FormatSecrets, it was the HMAC key for access tokens
-	Restored  int64  // the time of the last restore or rollback
-	Restoring bool   // a restore has begun and not finished
-	Rehearsal bool   `cbor:",omitempty"` // the unfinished restore is a test restore, which never finishes
-	Migrated  int64  `cbor:",omitempty"` // time of the last write that a migration copied, like rollback.MarkerFile.LastWrite
+	Format   int
+	Provider registry.ID
+	// Secret is a random value that is set at the first start. Before FormatSecrets, it was the HMAC key for access tokens.
+	Secret    []byte
+	Restored  int64 // the time of the last restore or rollback
+	Restoring bool  // a restore has begun and not finished
+	Rehearsal bool  `cbor:",omitempty"` // the unfinished restore is a test restore, which never finishes
+	// Migrated is the time of the last write that a migration copied. It is in Unix microseconds, like
+	// rollback.MarkerFile.LastWrite.
+	Migrated int64 `cbor:",omitempty"`
 
 	ID     string         `cbor:",omitempty"` // the store's ID; set only after an upgrade has replaced Secret
 	Tokens []TokenSecret  `cbor:",omitempty"` // the current token secret and the previous one

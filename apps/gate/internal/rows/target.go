@@ -14,7 +14,8 @@ import (
 type FileLocation struct {
 	Holder registry.ID
 	Path   string // path of the strand's folder
-	Name   string // relative to Path; empty for the strand's folder itself; a subfolder's name ends in "/"
+	// Name is relative to Path, and is empty for the strand's folder itself. A subfolder's name ends in "/".
+	Name string
 }
 
 // IsFolder reports whether the location is the strand's folder or a subfolder, as opposed to a file.

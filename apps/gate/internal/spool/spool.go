@@ -51,7 +51,7 @@ func (s *Spool) spill() (err error) {
 		if s.file, err = os.CreateTemp(s.Dir, "dcann-gate-spool-"); err != nil {
 			return err
 		}
-		_ = os.Remove(s.file.Name()) // so that a crash leaves nothing
+		_ = os.Remove(s.file.Name()) // unlink the file now, so that a crash leaves nothing behind
 	}
 
 	for part, buffer := range s.buffers {

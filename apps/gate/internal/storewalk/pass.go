@@ -21,7 +21,8 @@ type Pass struct {
 	// the previous run.
 	Due    func(ctx context.Context, last PassState) (goal string, _ error)
 	Stages func(goal string) []Stage
-	Hold   func(context.Context) error // the pass is suspended while this returns an error; may be nil
+	// Hold, if not nil, suspends the pass for as long as it returns an error.
+	Hold func(context.Context) error
 }
 
 // Stage is one scan within a pass. It resumes after the position resumeAfter, which is empty for a new scan. Otherwise
@@ -34,7 +35,7 @@ type ProgressFunc func(position string, itemsVisited int) error
 
 const (
 	passPause = 100 * time.Millisecond // pause after every rows.PageSize items
-	passSave  = 10 * time.Second       // between two saves of the position
+	passSave  = 10 * time.Second       // the time between two saves of the position
 
 	// positionChars is how many characters of a position are stored. The stored part must be too short to identify a passport,
 	// because the passport may be erased later.
@@ -106,7 +107,7 @@ type Runner struct {
 	Polling chan struct{}
 
 	row, stored PassState // row is the current state; stored is what this gate last saw in the store
-	retryAt     time.Time // no new attempt before this time, after a failed run
+	retryAt     time.Time // after a failed run, the earliest time for the next attempt
 }
 
 var errPassYields = errors.New("the pass is on hold, or another gate has taken it over")

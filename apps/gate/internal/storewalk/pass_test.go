@@ -49,7 +49,7 @@ func TestStoreWalkIsThrottledAndResumable(t *testing.T) {
 			name        string
 			journal     string        // identifies the gate
 			pause       time.Duration // before the run
-			life        time.Duration // until the run is cancelled
+			life        time.Duration // the time until the run is cancelled
 			least, most int           // expected range of visits
 		}{
 			// 35 seconds at ten pages a second are 350 visits.

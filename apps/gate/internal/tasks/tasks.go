@@ -13,8 +13,9 @@ const maxTasks = 10_000
 type Queue struct {
 	added chan string // keys that have no goroutine yet
 
-	mu      sync.Mutex
-	pending map[string]chan struct{} // by key; a channel holds a value while another run is pending
+	mu sync.Mutex
+	// pending has a channel for each task's key. The channel holds a value while another run of the task is pending.
+	pending map[string]chan struct{}
 }
 
 // NewQueue returns an empty queue. Its tasks wait until RunTasks runs.

@@ -46,9 +46,13 @@ type AuthenticatedCaller struct {
 type ProofFreshness int
 
 const (
-	LastProof   ProofFreshness = iota // for revoking and listing: the last proved keys, up to MaxProofAgeDuringOutage old
-	RecentProof                       // for a holder's own data: a proof no older than lookups.MaxProofAge
-	NewProof                          // for storing a strand's description or a grant: query the registry now, if the rate limit allows
+	// LastProof accepts the last proved keys, if their proof is no older than MaxProofAgeDuringOutage. It is used for revoking
+	// and listing.
+	LastProof ProofFreshness = iota
+	// RecentProof requires a proof no older than lookups.MaxProofAge. It is used for a holder's own data.
+	RecentProof
+	// NewProof queries the registry now, if the rate limit allows. It is used for storing a grant or a strand's description.
+	NewProof
 )
 
 var errUnknownToken = grant.Errorf(vault.Unauthorised,

@@ -39,7 +39,7 @@ type Secrets struct {
 type cachedSecrets struct {
 	row   rows.StoreInfo
 	read  time.Time              // when the read began
-	state *rollback.RestoreState // the guard's state at that time
+	state *rollback.RestoreState // the guard's state when the read began
 }
 
 // load reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.
@@ -106,7 +106,9 @@ func (ts *Secrets) usable(row rows.StoreInfo, maxAge time.Duration) (secrets []r
 	now := ts.Now()
 	for _, secret := range row.Tokens {
 		age := now.Sub(time.Unix(secret.Made, 0))
-		if age.Abs() < maxAge { // Abs keeps a secret that was created under a fast clock from lasting for years
+		// If the clock was fast when the secret was created, the age is negative. Without Abs, such a secret could last for
+		// years.
+		if age.Abs() < maxAge {
 			secrets = append(secrets, secret)
 		}
 	}
@@ -124,7 +126,7 @@ func (ts *Secrets) SigningKey(ctx context.Context) (key []byte, _ error) {
 	}
 
 	err = ts.change(ctx, func(row *rows.StoreInfo) {
-		if current := ts.usable(*row, secretSigns); len(current) > 0 { // a concurrent request has already generated one
+		if current := ts.usable(*row, secretSigns); len(current) > 0 { // a concurrent request has already generated a secret
 			key = current[0].Key
 			return
 		}

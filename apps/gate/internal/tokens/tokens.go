@@ -43,7 +43,8 @@ type Request struct {
 	Assertion *grant.Assertion
 	Issuer    string
 	From      limit.Source
-	GrantText string // optional and unverified: the client's copy of the signed grant, for lostEnding
+	// GrantText is the client's copy of the signed grant, which lostEnding uses. It is optional, and has not been verified.
+	GrantText string
 }
 
 // Issue authenticates the client, and returns its token.

@@ -9,7 +9,7 @@ import (
 // connection's deadline.
 const (
 	ChunkBytes    = 256 << 10
-	chunkInterval = 100 * time.Millisecond // on a slow connection, a chunk is cut short after this time
+	chunkInterval = 100 * time.Millisecond // on a slow connection, a chunk ends early after this time
 	chunkTimeout  = time.Minute            // the deadline for one chunk
 )
 
@@ -18,8 +18,9 @@ var ErrClientGone = errors.New("the client has disconnected")
 
 // TransferMonitor aborts an upload or a download that is no longer allowed.
 type TransferMonitor struct {
-	checkEnded   func() error // a cheap per-chunk check that the grant has not ended; nil for a holder
-	checkAllowed func() error // the full access check, once a second
+	// checkEnded is a cheap check that the grant has not ended. It runs for each chunk, and is nil for a holder.
+	checkEnded   func() error
+	checkAllowed func() error // the full access check, which runs once a second
 
 	lastCheck, lastFullCheck time.Time
 	unchecked                int64 // bytes transferred since the last check

@@ -62,7 +62,8 @@ type Upload struct {
 	renew      func(time.Time) error // extends the connection's deadlines
 	hasRoom    func() bool
 
-	mu       sync.Mutex // an HTTP client that forwards the upload may still read after the handler has returned
+	// mu is needed because an HTTP client that forwards the upload may still be reading after the handler has returned.
+	mu       sync.Mutex
 	maxSize  int64
 	tooLarge error // the error for exceeding maxSize
 	size     int64 // bytes read so far
