@@ -90,7 +90,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.CoalitionClie
 }
 
 // usableGrant returns the live grant that lets the coalition count the holder's answer, or nil. It revokes the coalition's other
-// grants on the strand, which either cover other questions or contain an expired identity link.
+// grants on the strand. Those grants either cover other questions or contain an expired identity link.
 func (co *Coalitions) usableGrant(ctx context.Context, c *compare.CoalitionClient, strand registry.Strand) (found *Grant, _ error) {
 	grants, err := co.grants.at(ctx, strand.Provider)
 	if err != nil {

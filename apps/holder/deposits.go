@@ -63,8 +63,8 @@ func sameAnswer(a, b *grant.Content) bool {
 	return sameParties && sameRequest && sameTerms
 }
 
-// unanswered returns the unconfirmed grants for the same request as c. It omits a grant that has not reached its gate and can no
-// longer reach it.
+// unanswered returns the unconfirmed grants for the same request as c. It omits any grant that never reached its gate and can no
+// longer be deposited.
 func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
 	entries, err := hostfs.ReadDir(ds.path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -67,8 +67,8 @@ type Device struct {
 	// be used to find a vault. Such a proof is not saved, and cannot be used to grant anything.
 	RevokeOnly bool
 
-	// replacesKeys is set for a recovery that removes all other devices. Such a recovery may proceed even if a registry restore
-	// has lost some of the passport's changes.
+	// replacesKeys is set for a recovery that removes all other devices. Such a recovery may proceed even if the registry lost
+	// some of the passport's changes in a restore.
 	replacesKeys bool
 }
 
@@ -153,8 +153,8 @@ func (dev *Device) agree(lines []string, question string) error {
 	return err
 }
 
-// history fetches and verifies the passport's history. If the passport has moved to another country, history follows
-// it, and switches the wallet to that country's registry.
+// history fetches and verifies the passport's operations. If the passport has moved to another country, the method follows the
+// move, and switches the wallet to that country's registry.
 func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	home := dev.Client
 	history, err := dev.Wallet.History(ctx, home, dev.Owner.Passport)
@@ -184,8 +184,9 @@ func isLoss(err error) bool {
 	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.PermanentlyLost)
 }
 
-// cachedOperations returns the operations in the cached proof of id, as a fallback after the error "cause". It returns nil unless
-// that error shows that the registry is unavailable or has lost those operations.
+// cachedOperations is the fallback for a request that failed with the error "cause". If that error shows that the registry is
+// unavailable or has lost operations, it returns the operations in the cached proof of the record "id". For any other error, it
+// returns nil.
 func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {

@@ -36,7 +36,7 @@ func (ex *Exporter) openOlder(path string) (*copyfile.Reader, error) {
 // to have deleted or overwritten that data. If a vault seems to have lost data, the older copy keeps its name, and commit sets
 // e.path to a new name.
 //
-// An optional export is discarded if it is incomplete and adds nothing to the older copy.
+// If e.optional is set, commit discards an incomplete copy that adds nothing to the older one.
 func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	var lack copyfile.MissingData
 	var replaced string // path of an archive with the files that only the older copy has
@@ -126,8 +126,8 @@ func fileKey(s registry.Strand, name string) string {
 // maxNotedDeletions limits the size of copy.json.
 const maxNotedDeletions = 5000
 
-// noteDeletion records a file's deletion for the next export, because a vault remembers a deletion for at most four days. It
-// ignores errors: at worst, the export then keeps an older copy needlessly.
+// noteDeletion records a file's deletion for the next export, because a vault remembers a deletion for at most four days.
+// noteDeletion ignores errors. At worst, the next export keeps an older copy needlessly.
 func noteDeletion(dev *Device, s registry.Strand, name string) {
 	note, err := readCopyNote(dev.Wallet.Dir)
 	if err != nil || note.Last == nil {

@@ -43,8 +43,9 @@ func (gr *Grants) History(ctx context.Context, searchWords ...string) ([]*Grant,
 	return gr.historyAt(ctx, gr.record.providers(), searchWords)
 }
 
-// FindIncludingEndedAtAllVaults is like History, but also returns an error if the vault of a former strand does not respond. Callers that
-// total the holder's earnings need that error, because money earned through grants at such a vault is still owed.
+// FindIncludingEndedAtAllVaults is like History, but also returns an error if the vault of a former strand does not respond.
+// Callers need that error when they add up the holder's earnings, because the holder is still owed the money from grants at that
+// vault.
 func (gr *Grants) FindIncludingEndedAtAllVaults(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), searchWords)
 }
@@ -71,9 +72,9 @@ const (
 	formerVaultTimeout = 10 * time.Second
 )
 
-// mergeFormer fetches the grants from the holder's former vaults, skipping the providers in the "asked" list. A former vault is
-// one that held a past strand, or that a folder has moved from. Such a vault may be permanently gone, so a failure is only a
-// warning.
+// mergeFormer fetches the grants from the holder's former vaults, skipping the providers in the "asked" list. A vault is a former
+// vault if it held a past strand, or if a folder has moved away from it. Such a vault may be permanently gone, so a failure is
+// only a warning.
 func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 	for range maxFormer {
 		left := slices.DeleteFunc(slices.Concat(gr.record.everyProvider(), gr.movedFrom),
@@ -129,7 +130,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 }
 
 // companiesNamed returns the companies whose name is the given word. It returns nil if the word also matches a company's
-// identifier or a grant ID. Otherwise a company could mislead the holder by using such an ID as its name.
+// identifier or a grant ID. This rule keeps a company from misleading the holder by using such an ID as its name.
 func companiesNamed(all []*Grant, word string) (ids []registry.ID) {
 	for _, g := range all {
 		if word == string(g.Grantee) || len(word) >= minName && strings.HasPrefix(string(g.Name), word) {

@@ -46,8 +46,8 @@ type Grant struct {
 	// the request.
 	asked   *string
 	movable bool // another vault would accept a successor
-	// receipts holds the verified receipts, sorted by Seq. Until loaded is true, the only saved receipt that it includes is the
-	// one that ended the grant.
+	// receipts holds the verified receipts, sorted by Seq. While Grant.loaded is false, only the receipt that ended the grant has
+	// been read from disk.
 	receipts []*grant.Receipt
 	loaded   bool
 	void     []grant.Name // IDs of the vault's receipts that have invalid signatures

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// grantStore stores grants and their receipts in the wallet directory. It reads each grant once, so a command has a single Grant
+// grantStore keeps grants and their receipts in the wallet directory. It reads each grant once, so a command has a single Grant
 // value per grant. At first it loads only the receipt that ends a grant; loadReceipts loads the rest.
 type grantStore struct {
 	device  *Device
@@ -136,8 +136,8 @@ func (st *grantStore) open() error {
 	return nil
 }
 
-// add adds a new grant from a vault's listing. An opaque grant (one known only by its ID) is not added to byName, where its
-// unverified ID could shadow a grant at another vault.
+// add records a new grant from a vault's listing. An opaque grant, of which only the ID is known, is not added to st.byName. Its
+// ID is unverified, and could shadow a grant at another vault.
 func (st *grantStore) add(g *Grant) {
 	if g.opaque() {
 		st.list = append(st.list, g)

@@ -50,8 +50,8 @@ func (gr *Grants) List(ctx context.Context) (all []*Grant, unreachableErr error)
 	return gr.all(ctx), unreachableErr
 }
 
-// mergeAll fetches the grants from these providers, and from any other vault where the store has a grant in force. The
-// store must be open. The error is as for List.
+// mergeAll fetches the grants from these providers. It also queries any other vault at which a grant in gr.store is still in
+// force. gr.store must be open. The error has the same meaning as List's.
 func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked []registry.ID, unreached error) {
 	if err := gr.former.open(); err != nil {
 		gr.device.say("WARNING: %v", err)
@@ -98,8 +98,9 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	return append(asked, left...), errors.Join(unreached, cmp.Or(gr.record.unsure, gr.parties.unsure))
 }
 
-// runsNoGate reports whether err means that the provider runs no gate. The strands at such a provider were added manually. It
-// returns false if there is any evidence that the holder has used a gate at this provider. That gate then counts as unreachable.
+// runsNoGate reports whether err means that the provider runs no gate. The strands at such a provider were added manually. If
+// there is any evidence that the holder has used a gate at this provider, runsNoGate returns false, and the gate counts as
+// unreachable.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.knownToRunGate(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil

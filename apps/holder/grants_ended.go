@@ -94,8 +94,8 @@ func (gr *Grants) mergeOnce(ctx context.Context, provider registry.ID) error {
 	return gr.merge(ctx, provider)
 }
 
-// endAgain repeats the revocation or replacement of a grant that its vault still lists as live or paused, for example after a
-// restore from a snapshot. It does not prompt, and changes no other grant.
+// endAgain repeats the revocation or replacement of a grant whose vault still lists the grant as live or paused. That can happen
+// after the vault is restored from a snapshot. endAgain does not prompt, and changes no other grant.
 func (gr *Grants) endAgain(ctx context.Context, g *Grant) {
 	event := grant.EventRevoked
 	if end := g.end(); end != nil {

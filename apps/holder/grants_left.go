@@ -119,8 +119,8 @@ func (gr *Grants) endLeft(ctx context.Context) {
 	}
 }
 
-// endOld ends a grant on a former folder. If the grant had already ended in another way, such as a revocation after the export,
-// endOld revokes its successor too.
+// endOld ends a grant on a former folder. The grant may already have ended in another way, such as a revocation after the export.
+// In that case, endOld also revokes the grant's successor.
 func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && g.atGate() {
 		err = gr.endFor(ctx, g, gr.heirOf(g))
@@ -197,8 +197,8 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	return nil
 }
 
-// endStray revokes a stray successor, and all later successors. A successor is stray if the grant that it replaces has ended
-// without naming it as the replacement.
+// endStray revokes a stray successor, and all later successors. A successor is stray if its predecessor has ended, but the ending
+// receipt does not name this successor.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
 		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",

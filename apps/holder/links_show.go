@@ -105,8 +105,8 @@ func (ls *IdentityLinks) agreedClaims(l *IdentityLink, want grant.LinkAsk, showi
 }
 
 // currentLinks returns the identity links for the successor of the old grant. They are the holder's current links that have the
-// same attestors and values as the old grant's links. It fails with Conflict if a link has expired or was removed. It also fails
-// with Conflict if a link's values have changed, since the holder has not agreed to disclose the new values.
+// same attestors and values as the old grant's links. currentLinks fails with Conflict if a link has expired or was removed. It
+// also fails with Conflict if a link's values have changed, since the holder has not agreed to disclose the new values.
 func (ls *IdentityLinks) currentLinks(ctx context.Context, old *Grant) (texts []string, err error) {
 	if old.grant.Links == nil {
 		return nil, nil

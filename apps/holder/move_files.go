@@ -18,9 +18,9 @@ type version struct {
 	SHA256 string `json:"sha256"`
 }
 
-// copier copies the source folder's files to the target folder. It overwrites or deletes only files that it knows to be
-// its own copies. If the target has a different file with the same name, it keeps both. "The swap" is the passport
-// update that points the strand to the target.
+// copier copies the source folder's files to the target folder. It overwrites or deletes a target file only if it knows that the
+// file is its own copy. If the target has a different file with the same name, copier keeps both files. "The swap" is the
+// passport update that points the strand to the target.
 type copier struct {
 	device         *Device
 	source, target folder
@@ -230,15 +230,15 @@ func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool,
 	return true, c.copy(ctx, f, other)
 }
 
-// replacedByHolder reports whether the holder has deleted or overwritten this version at the target, as shown by the target's
-// trash. Without that evidence, the target may have lost the copy.
+// replacedByHolder reports whether the target's trash shows that the holder has deleted or overwritten this version. If the
+// version is not in the trash, the target may simply have lost it.
 func (c *copier) replacedByHolder(ctx context.Context, f vault.Item, want string) (bool, error) {
 	noted := c.copied[f.Name].SHA256 == want
 	if !noted && !c.unchanged {
 		return false, nil
 	}
-	// If the source's upstream omits a file from a listing, the move itself deletes the target's copy. A copy in the target's
-	// trash therefore does not prove that the holder deleted it.
+	// If the source's upstream omits a file from a listing, the move itself deletes the target's copy. Finding that copy in the
+	// target's trash therefore does not prove that the holder deleted it.
 	if hasNoTrash(c.source.Session) && (!noted || c.have[f.Name] == nil) {
 		return false, nil
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// dropStale deletes the target's copies of files that the holder has since deleted at the source. It keeps a target file if it
-// may not be a copy, or if the source may have lost the original.
+// dropStale deletes the target's copies of files that the holder has since deleted at the source. It deletes a target file only
+// if the file is known to be a copy, and the source cannot have lost the original.
 func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed bool, _ error) {
 	listed := make(map[string]bool, len(files))
 	for _, f := range files {

@@ -14,8 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// PendingRecoverySheet is a recovery sheet that will replace the passport's current one. It is saved before anything is signed,
-// and a repeated command reads the saved sheet. The passport therefore never depends on a key that exists only in memory.
+// PendingRecoverySheet is a recovery sheet that will replace the passport's current one. The new sheet is saved before anything
+// is signed. If the command is repeated, it reads the saved sheet. The passport therefore never depends on a key that exists only
+// in memory.
 type PendingRecoverySheet struct {
 	File  string                  // for messages
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
@@ -63,8 +64,8 @@ func (n *PendingRecoverySheet) open(rec *record) (err error) {
 }
 
 // checkUnused rejects a sheet that the passport has used before, so that a mix-up of file names cannot reinstate an old sheet. It
-// accepts the current sheet, so that the command can be repeated. It also accepts a sheet that a registry restore has dropped
-// from the passport.
+// accepts the current sheet, so that the command can be repeated. It also accepts a sheet whose addition to the passport was lost
+// in a registry restore.
 func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	key := n.multikey()
 	if rec.current.Rotation[0] == key {

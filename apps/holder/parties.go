@@ -29,8 +29,8 @@ type parties struct {
 	unsure   error                 // an Unavailable error, set if a proof is too old even by the registry's clock
 }
 
-// party returns an organisation's verified record and status. If its registry is unreachable, the result has the record
-// from the cached proof, but no status. That is enough to find a vault, but not to grant anything.
+// party returns an organisation's verified record and status. If the organisation's registry is unreachable, the result has the
+// record from the cached proof, but no status. Such a result is enough to find a vault, but not to grant anything.
 func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, error) {
 	if p, ok := ps.proved[id]; ok {
 		return p, nil
@@ -171,8 +171,9 @@ func (ps *parties) nameOf(ctx context.Context, id registry.ID) string {
 	return string(id)
 }
 
-// companyName is like nameOf, for a grant's company. It prefers a saved name, for privacy. The holder has just sent a signed read
-// of the passport, so a lookup would show the registry which companies have the holder's grants.
+// companyName is like nameOf, but for a grant's company. For privacy, it prefers a saved name to a lookup. The holder has just
+// identified themselves to the registry with a signed read of the passport. A lookup now would reveal which companies have the
+// holder's grants.
 func (ps *parties) companyName(ctx context.Context, id registry.ID) string {
 	if _, proved := ps.proved[id]; !proved && ps.companies[id] != "" {
 		return ps.companies[id]

@@ -144,8 +144,8 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	return faults
 }
 
-// add verifies a receipt and adds it to its grant, unless it is a duplicate. The provider's record must already be proved, which
-// happens when a session is opened at the provider's gate.
+// add verifies a receipt and adds it to its grant, unless the grant already has it. The provider's record must already be proved.
+// Opening a session at the provider's gate proves the record.
 func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	at, found := g.receiptIndex(r)
 	if found {

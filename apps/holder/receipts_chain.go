@@ -10,7 +10,7 @@ import (
 )
 
 // checkChain checks that a grant's receipts form a hash chain. A gap is allowed if a gate lost receipts in a restore, because the
-// wallet may have saved only some of them. An access after an ending receipt is always an error.
+// wallet may have saved only some of the lost receipts. An access after an ending receipt is always an error.
 func (rc *Receipts) checkChain(g *Grant) (faults error) {
 	chain := grant.Chains{}
 	runs := runsOf(g.receipts)

@@ -229,7 +229,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 }
 
 // keepPresentKeys reuses this device's existing keys, if the record still lists the device. A passport has at most five rotation
-// keys. Without the reuse, the holder would use one up each time they undo their own mistake.
+// keys. Without the reuse, the holder would fill one of those five slots each time they undo a mistake of their own.
 func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	if re.device.Owner.Keys.Rotation == "" {
 		return

@@ -78,9 +78,9 @@ func (re *Recovery) approveReplacement(inv *walletdir.StrandInventory, d *wallet
 
 // finishReplacement confirms that the sheet was replaced, and returns the result.
 //
-// If the new sheet's file existed before this run, the run may be repeating a replacement that a registry restore has lost. Gates
-// that saw the lost replacement reject the passport until the new sheet has signed an operation. So finishReplacement signs a
-// no-op update with the new sheet's key.
+// If the new sheet's file existed before this run, the run may be repeating a replacement that the registry lost in a restore.
+// Gates that saw the lost replacement reject the passport until the new sheet's key has signed an operation. So finishReplacement
+// signs a no-op update with that key.
 func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, next *PendingRecoverySheet) (*SheetReplacement, error) {
 	done, err := next.confirm(re.record)
 	if err != nil || next.Saved == nil || !re.mayBeRestored(ctx) {

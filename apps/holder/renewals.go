@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// A renewal is recorded in the old grant's file before it is sent, because it may reach the gate late. If it were not recorded, a
-// late renewal could survive the old grant's revocation, or stay in force alongside the successor from a retry.
+// A renewal may reach the gate late, so the wallet records it in the old grant's file before sending it. An unrecorded late
+// renewal could survive the old grant's revocation. It could also stay in force alongside a second successor that a retry has
+// created.
 
 // renewalsInFlight yields the old grant's recorded renewals that the vault has neither confirmed nor listed, but may still
 // receive.

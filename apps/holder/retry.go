@@ -15,7 +15,8 @@ import (
 )
 
 // RetryOnTemporaryError repeats the callback while a gate returns a temporary error, and waits for the gate's Retry-After time in
-// between. Only uploads need it, because only the caller can read an upload's content again. Sessions retry all other requests.
+// between. Sessions retry most requests themselves, but cannot read an upload's content a second time. Only uploads therefore
+// need this method.
 func (dev *Device) RetryOnTemporaryError(ctx context.Context, try func() error) error {
 	began := time.Now()
 	temporary := func(err error) (bool, time.Duration) {

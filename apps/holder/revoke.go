@@ -116,8 +116,8 @@ func (rv *GrantRevoker) revokeOne(ctx context.Context, g *Grant) error {
 	})
 }
 
-// endEach calls end() for each grant, and stops at the first error. A missing receipt (see IsRevokedWithoutReceipt) does not stop
-// it, since the other grants must end too. Missing receipts are reported only if there is no other error.
+// endEach calls end() for each grant, and stops at the first error. It continues after a missing receipt (see
+// IsRevokedWithoutReceipt), since the other grants must end too. Missing receipts are reported only if there is no other error.
 func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	for _, g := range grants {
 		err := end(g)
@@ -179,8 +179,9 @@ func missingReceipt(g *Grant, refusal error) error {
 	return &grant.Error{Reason: grant.ReasonOf(refusal), Detail: detail, Ended: true}
 }
 
-// endAtGate asks a gate to end a grant, and saves the receipt. If the gate has lost the grant, endAtGate uploads it again first.
-// If the gate rejects that upload, the wallet drops the grant. That is safe, because only the holder can upload a grant.
+// endAtGate asks a gate to end a grant, and saves the receipt. If the gate has lost the grant, endAtGate first uploads the grant
+// again. If the gate rejects that upload, the wallet drops the grant. The dropped grant cannot come back, because only the holder
+// can upload a grant.
 func (rv *GrantRevoker) endAtGate(ctx context.Context, g *Grant, end func(*vault.Session) (*grant.Receipt, error)) error {
 	s, err := rv.gates.session(ctx, g.Provider)
 	if err != nil {

@@ -17,8 +17,8 @@ const samePassport = "They learn your passport's identifier. " +
 	"All companies see the same one, so they can tell that you are one person."
 
 // covering returns the best live grant that covers a sign-in request, if any. It prefers a grant that needs no new decision (see
-// GrantIssuer.decided), and then the latest expiry. It fails if the only candidates are at unreachable vaults, because a new
-// grant could then be a duplicate.
+// GrantIssuer.decided). Among equals, it takes the grant that expires last. It fails if the only candidates are at unreachable
+// vaults, because a new grant could then be a duplicate.
 func (cs *GrantIssuer) covering(ctx context.Context, r *grant.Request, company grant.Party) (_ *Grant, found bool, _ error) {
 	if !r.SignIn || r.SignInAlone() {
 		return nil, false, nil

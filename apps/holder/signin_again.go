@@ -16,8 +16,8 @@ func (cs *GrantIssuer) originalGrant(g *Grant) *Grant {
 	return g
 }
 
-// decided reports whether the holder's approval of g already settles everything in the request "ask". It does if the request adds
-// no strands and no earlier months (FORMAT.md, "Sign-in").
+// decided reports whether the holder's approval of g already settles everything in the request "ask". That is the case if the
+// request adds no strands and no earlier months (FORMAT.md, "Sign-in").
 func (cs *GrantIssuer) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
@@ -51,9 +51,9 @@ func (cs *GrantIssuer) fitting(ask grant.Ask, test func(registry.Strand) bool) (
 	return strands
 }
 
-// propose returns the default strands and first month for a sign-in's new grant. It excludes the strands and months that the
-// holder excluded in the last approval. The "covering" argument is nil, or a grant that covers the request but needs a new
-// decision.
+// propose returns the default strands and first month for a sign-in's new grant. It omits the strands and months that the holder
+// excluded in the last approval. The "covering" argument may be nil. If set, it is a grant that covers the request but needs a
+// new decision.
 func (cs *GrantIssuer) propose(r *grant.Request, covering *Grant) (names []string, since string) {
 	all := cs.fitting(r.Ask, func(registry.Strand) bool { return true })
 	last := covering

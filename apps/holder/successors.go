@@ -130,9 +130,9 @@ func (su *GrantReplacer) moved(ctx context.Context, old *Grant, provider registr
 	return c, err
 }
 
-// replace replaces the old grant with one that has the content "want" (see lifecycle.NextReplacementStep). If a step fails after
-// the successor is live, replace returns both the successor and the error. If the error is errOvertaken, any uploaded successor
-// has been revoked.
+// replace issues a successor of the old grant, with the content "want" (see lifecycle.NextReplacementStep). If a step fails after
+// the successor is live, the method returns both the successor and the error. If the error is errOvertaken, any uploaded
+// successor has been revoked.
 func (su *GrantReplacer) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {

@@ -211,8 +211,8 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 	return chosen, nil
 }
 
-// reopenFolders makes the current strands' folders usable again after a recovery. The recovery may have undone a strand's removal
-// or move, or the passport's closure. Each of those leaves a folder deleted or read-only.
+// reopenFolders makes the current strands' folders usable again after a recovery. Removing a strand, moving it, or closing the
+// passport leaves a folder deleted or read-only. The recovery may have undone such a change in the passport.
 func (tr *Trash) reopenFolders(ctx context.Context) {
 	for _, d := range tr.record.strands() {
 		if err := tr.reopenFolder(ctx, d); err != nil && !tr.vaults.grants.runsNoGate(d.Strand.Provider, err) {
@@ -289,8 +289,8 @@ func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashI
 	return back, err
 }
 
-// strandOfFolder searches the vaults with an open session for the named folder, and returns its latest disclosure. It trusts a
-// vault's copy of a disclosure only if a signed record lists that disclosure. Without this check, a vault could make the strand
+// strandOfFolder returns the latest disclosure of the named folder. It searches the vaults at which a session is open. It trusts
+// a vault's copy of a disclosure only if a signed record lists that disclosure. Without this check, a vault could make the strand
 // public.
 func (tr *Trash) strandOfFolder(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
 	for provider, s := range tr.gates.sessions {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// chooseAt returns the deleted versions that were current at sel.At, and warns about files that had no version then. The
+// chooseAt returns the deleted versions that were current at sel.At, and warns about files that had no version at that time. The
 // "deleted" list must be sorted oldest first. chooseAt uses the gate's own timestamps, since a thief can set any modification
 // time.
 func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel UndeleteSelection, deleted []TrashItem,

@@ -22,9 +22,9 @@ type undeleteNote struct {
 	Replaces string `json:"replaces,omitzero"`
 }
 
-// restoreOnce restores a single version, and is safe to retry. An undelete moves the current file to the trash, where it becomes
-// the newest deleted version. After a lost response, a plain retry would restore that version by mistake. So restoreOnce first
-// checks whether an earlier attempt succeeded.
+// restoreOnce restores a single version, and is safe to retry. An undelete moves the current file to the trash, where that file
+// becomes the newest deleted version. After a lost response, a plain retry would bring that file back by mistake. So restoreOnce
+// first checks whether an earlier attempt succeeded.
 func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel UndeleteSelection,
 	chosen []TrashItem) ([]TrashItem, error) {
 	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")

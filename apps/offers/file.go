@@ -39,8 +39,8 @@ func fileErrorf(format string, args ...any) error { return FileError{fmt.Errorf(
 // ErrTooManyOffers is returned if a file already has the maximum number of offers.
 var ErrTooManyOffers = fmt.Errorf("there is no room for another offer: wallets read only %d offers of a company", grant.MaxOffers)
 
-// ReadFile reads a file of offers. It refuses a line that is neither an offer nor a comment, so that EditFile never
-// rewrites another kind of file. The error is a FileError.
+// ReadFile reads a file of offers. It fails if any line is neither an offer nor a comment, so that EditFile never rewrites
+// another kind of file. The error is a FileError.
 func ReadFile(path string) (*File, error) {
 	text, err := input.ReadFile(path, grant.MaxOfferFile)
 	if err != nil {

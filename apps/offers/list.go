@@ -28,8 +28,8 @@ type List struct {
 	Omitted   int       `json:"omitted,omitzero"` // number of valid offers dropped to fit the size limits
 }
 
-// Company holds one company's offers, and its record as verified by the wallet host. The record is included so that the wallet
-// need not look it up. A lookup would reveal to the host which offers the holder views.
+// Company holds one company's offers, and the company's record as verified by the wallet host. The record is included so that the
+// wallet need not look it up. A lookup would reveal to the host which offers the holder views.
 type Company struct {
 	ID             registry.ID              `json:"id"`
 	Record         jsontext.Value           `json:"record"` // the exact bytes that were signed

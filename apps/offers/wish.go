@@ -26,8 +26,8 @@ func (w Wish) Expired(today time.Time) bool {
 	return w.Until != "" && w.Until < today.Format(time.DateOnly)
 }
 
-// NewWish parses a wish as the holder typed it. endDate is empty, a day or a month. A month without a year means the
-// next such month. If endDate is empty, the text may include the end date: "a bicycle, until March". The error's kind is Invalid.
+// NewWish parses a wish as the holder typed it. endDate is a day, a month, or empty. A month without a year means the next month
+// of that name. If endDate is empty, the text may include the end date: "a bicycle, until March". The error's kind is Invalid.
 func NewWish(text, endDate string, today time.Time) (Wish, error) {
 	w := Wish{Text: names.Normalize(strings.Join(strings.Fields(text), " "))}
 	if what, when, ok := strings.Cut(w.Text, " until "); ok && endDate == "" {

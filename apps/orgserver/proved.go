@@ -30,7 +30,7 @@ import (
 // The wrapper also sets Server.Resolver and counts public requests. A positive requestsPerSecond limits each client address to
 // that many requests per second.
 //
-// Of the AppHooks that the wrapped function returns, the wrapper uses only Public, Admin, Run, Close, Checks and Describe.
+// The wrapped function returns AppHooks. The wrapper uses only the fields Public, Admin, Run, Close, Checks and Describe.
 func WithKeyVerification(open OpenAppFunc, requestsPerSecond float64) OpenAppFunc {
 	return (&proved{openRole: open, rate: requestsPerSecond}).open
 }

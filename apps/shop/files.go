@@ -26,7 +26,7 @@ const (
 	maxBytes = 64 << 10
 )
 
-// UnstructuredFile holds the first maxBytes bytes of a plain vault file, as opposed to a record file. The shop can parse it if it
+// UnstructuredFile holds the first maxBytes bytes of a vault file that is not a record file. The shop can parse the content if it
 // is a JSON object of amounts in euros, such as {"shoes":38}.
 type UnstructuredFile struct {
 	Name string

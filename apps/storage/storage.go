@@ -1,8 +1,8 @@
-// Package storage defines the interfaces to a gate's stores: Rows for grants, receipts and the index of files, and Blobs for
-// the contents of files. The gate's logic is written once, against these two interfaces.
+// Package storage defines the interfaces to a gate's stores: Rows for grants, receipts and the index of files, and Blobs for the
+// contents of files. The gate's logic is written once, against these two interfaces.
 //
-// A single gate uses the packages boltdb and dir. Several gates of one provider share postgres and bucket. All stores are
-// safe for concurrent use.
+// A single gate uses the packages "boltdb" and "dir". If several gates of one provider share their stores, they use the packages
+// "postgres" and "bucket". All stores are safe for concurrent use.
 package storage
 
 import (
@@ -21,8 +21,8 @@ var (
 	ErrFull = errors.New("the store is full")
 	// ErrUnavailable is returned if the store's server is unreachable or not serving. A retry may succeed.
 	ErrUnavailable = errors.New("the store is unavailable")
-	// ErrReadOnly means that the server is reachable, but is configured to reject writes, so its operator must intervene. An
-	// error that wraps it also wraps ErrUnavailable.
+	// ErrReadOnly means that the server is reachable, but is configured to reject writes. The server's operator must intervene.
+	// An error that wraps ErrReadOnly also wraps ErrUnavailable.
 	ErrReadOnly = errors.New("the database is read-only")
 )
 
@@ -50,8 +50,8 @@ const MaxKeyLength = 2048
 // Rows is an ordered, transactional key-value store for small values. Its methods are not reentrant: a callback must not call
 // them.
 type Rows interface {
-	// View runs fn with read-only access. fn sees every Update that returned before View was called, on any gate, and sees only
-	// durable writes. The reads of one View need not come from one snapshot.
+	// View runs fn with read-only access. If an Update on any gate returned before View was called, fn sees its writes. fn sees
+	// only durable writes. The reads of one View need not come from one snapshot.
 	View(ctx context.Context, fn func(Reader) error) error
 	// Update runs fn once. The writes of fn are atomic, and are durable when Update returns. Other Updates may have to wait for
 	// fn, so keep it short.
@@ -124,11 +124,11 @@ type Blobs interface {
 	// deleted during the listing. It skips anything that is not a blob.
 	//
 	// With each name, fn receives a position from which to resume. Resuming never skips a later name, but may repeat earlier
-	// ones. The same holds when resuming from any prefix of the position string. The empty position is the beginning.
+	// ones. A position that was truncated to a prefix gives the same guarantee. The empty position is the beginning.
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 
-// HeartbeatStore is implemented by a Blobs on a remote server. Both a gate and a restored copy of that gate can reach such a
+// HeartbeatStore is implemented by blob stores on a remote server. Both a gate and a restored copy of that gate can reach such a
 // server. A running gate keeps rewriting its heartbeat, a short text that is not listed as a blob. The "owner" argument must
 // consist of letters and digits.
 type HeartbeatStore interface {

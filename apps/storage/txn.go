@@ -8,8 +8,8 @@ type Codec interface {
 	Decode(key string, value []byte, v any) error
 }
 
-// Txn reads and writes typed rows within one View or Update. Its first error is sticky: after it, all methods do nothing. The
-// caller must return Err from the transaction's function.
+// Txn reads and writes typed rows within one View or Update. Its first error is sticky: after that error, all methods do nothing.
+// The transaction's callback must return Txn.Err.
 type Txn struct {
 	Reader Reader
 	Tx     Tx // nil in a View

@@ -71,8 +71,8 @@ func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, map[string]any{"time": time.Now().UnixMilli(), "countries": countries})
 }
 
-// keyring serves all current and past keys of an organisation, which the page uses to verify receipts. For a
-// deactivated provider, it adds the last endpoints.
+// keyring serves all current and past keys of an organisation. The page uses these keys to verify receipts. For a deactivated
+// provider, the response also has the provider's last endpoints.
 func (h *Host) keyring(w http.ResponseWriter, r *http.Request) error {
 	id, err := registry.ParseID(strings.TrimPrefix(r.URL.Path, pathKeyrings))
 	if err != nil {

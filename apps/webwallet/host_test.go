@@ -193,8 +193,8 @@ func checkCaching(t *testing.T, h *Host) {
 	}
 }
 
-// checkFirstLoad checks that the first screens' modules are preloaded. It also limits the size of the initial download: the page,
-// and all files that it links outside its <template> element.
+// checkFirstLoad checks that the first screens' modules are preloaded. It also checks a size limit on the initial download. That
+// download is the page, plus all files linked outside the page's <template> element.
 func checkFirstLoad(t *testing.T, h *Host) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {

@@ -14,9 +14,9 @@ import (
 	resolverserver "github.com/dcann/dcann/resolver/server"
 )
 
-// To list its vaults, a registry must examine all its organisations, which can take minutes. All browsers therefore share one
-// scan per country, and the scan outlives the requests that triggered it. Until the scan finishes, browsers get the previous
-// list.
+// To list the vaults in a country, the registry must examine all its organisations, which can take minutes. All browsers
+// therefore share one scan per country, and the scan outlives the requests that triggered it. Until the scan finishes, browsers
+// get the previous list.
 const (
 	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
 	keptPerScan  = 10               // multiplied by a scan's duration, gives the time that its complete list is cached
@@ -24,8 +24,8 @@ const (
 	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // a list older than this is not served
 
-	// Without visitors, a country is rescanned every idleKept, well before listOutdated. A scan that fails without finding
-	// anything (the registry may be down) is retried after idleRetry. The delay then grows exponentially, up to idleKept.
+	// Without visitors, a country is rescanned every idleKept, which is much shorter than listOutdated. A scan that fails without
+	// finding anything (the registry may be down) is retried after idleRetry. The delay then grows exponentially, up to idleKept.
 	idleKept  = time.Hour
 	idleRetry = time.Minute
 
@@ -184,7 +184,7 @@ func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
 }
 
 // fillGaps adds the previously known entries that a failed scan did not find. It verifies each entry again, because the scan may
-// have omitted the organisation on purpose, for example after a suspension.
+// have omitted an organisation on purpose, such as one that was suspended.
 func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.Country, found, known []provider) []provider {
 	ctx, cancel := context.WithTimeout(ctx, gapsTimeout)
 	defer cancel()

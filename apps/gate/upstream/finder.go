@@ -8,8 +8,9 @@ import (
 
 // This file checks that a file or a folder exists under exactly the given name.
 
-// HasEntryWithExactName reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a
-// slash. A plain request for the name is not enough, because some servers ignore case or add an extension.
+// HasEntryWithExactName reports whether the folder dir has an entry with exactly this name. A name that ends in a slash means a
+// subfolder, and any other name means a file. A plain request for the name is not enough, because some servers ignore case or add
+// an extension.
 func (v *Client) HasEntryWithExactName(ctx context.Context, dir, name string) (bool, error) {
 	return v.NewExistenceCache().has(ctx, dir, name)
 }

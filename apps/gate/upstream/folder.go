@@ -12,8 +12,8 @@ import (
 
 // This file finds out what exists at the upstream, and creates folders. It works with and without WebDAV.
 
-// folder is a folder at the upstream, the storage server behind the gate, for the duration of one operation. It is usually
-// the top folder of one holder's strand.
+// folder represents a folder at the upstream during one operation. The upstream is the storage server behind the gate. The folder
+// is usually the top folder of one holder's strand.
 type folder struct {
 	*Client
 	dir string // ends in a slash, or is empty for the root
@@ -109,7 +109,7 @@ type File struct {
 	Modified time.Time
 }
 
-// stat returns a file's metadata. It uses HEAD, which returns the same ETag that readers get. If that returns no length, it
+// stat returns a file's metadata. It uses HEAD, which returns the same ETag that readers get. If the response has no length, stat
 // uses GET and counts the bytes.
 func (v *Client) stat(ctx context.Context, path string) (*File, error) {
 	file, err := v.statBy(ctx, http.MethodHead, path)

@@ -79,7 +79,7 @@ func (v *Client) statusForClient(ctx context.Context, r request, status int) (in
 	}
 
 	// If a client reads "a" and the upstream has the folder "a/", servers answer with a redirect, 405 or 501. If PROPFIND
-	// confirms that it is a folder, tell the client that there is no such file.
+	// confirms that "a/" is a folder, tell the client that there is no such file.
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
 	if oddForAFile && !isFolder(r.path) {
 		if davStatus, _ := v.status(ctx, propfindRequest(r.path+"/")); davStatus == http.StatusMultiStatus {
@@ -98,8 +98,8 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	buf := buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buf)
 
-	// Read before writing the header. If the upstream fails before its first byte, the client then gets a proper error, and the
-	// read does not count against the grant's access limit.
+	// Read from the upstream before writing the response header. If the upstream fails before its first byte, the client can
+	// still get a proper error, and the request does not count against the grant's access limit.
 	n, err := resp.Body.Read(buf[:])
 	if err != nil && err != io.EOF {
 		return fmt.Errorf("cannot read from the upstream: %w", err)

@@ -44,8 +44,9 @@ type entry struct {
 	folder bool
 }
 
-// List returns the direct children of a folder, sorted by name, without the names that CheckPath rejects. It tries WebDAV
-// first, and then a Solid container. A folder that does not exist is empty, unless the root is missing too.
+// List returns the direct children of a folder, sorted by name, without the names that CheckPath rejects. It tries WebDAV first,
+// and then a Solid container. A missing folder is reported as empty. If the upstream's root is missing too, List returns an
+// error.
 func (v *Client) List(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.ListIncludingInvalidNames(ctx, dir)
 	return usable(items), err
@@ -91,8 +92,8 @@ func (v *Client) ListSubfolder(ctx context.Context, dir, name string) ([]Item, e
 	}), err
 }
 
-// FindFolder returns the path of a subfolder of dir that the callback accepts, or "" if there is none. For the root, dir is
-// empty. All other paths end in a slash.
+// FindFolder returns the path of the first subfolder of dir for which matches() returns true, or "" if there is none. For the
+// root, dir is empty. All other paths end in a slash.
 func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path string) bool) (string, error) {
 	items, err := v.list(ctx, dir)
 	for _, item := range usable(items) {

@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Some storage servers hide, change or merge file names: they ignore case, filter .profile, or add an extension. This file
-// detects that, so that the gate never stores a file under a name that cannot be read back, or overwrites another file.
+// Some storage servers hide, change or merge file names: they ignore case, filter ".profile", or add an extension. This file
+// detects such behaviour. The gate therefore never stores a file under a name that cannot be read back, and never overwrites a
+// different file.
 //
 // A name that is known to work on every server is called portable. Any other name is first tried out in a scratch folder, a
 // temporary folder with a random name.
@@ -57,8 +58,8 @@ func errName(name, does string) error {
 }
 
 // refusesName reports whether an error status means that the server rejects an unusual name in dir. Most 4xx statuses do. Solid
-// returns 401 or 500 for a name that is too long for its disk. To distinguish that from a real failure, refusesName writes a file
-// with a portable name: if the write succeeds, the unusual name was at fault.
+// returns 401 or 500 if a name is too long for the file system, but those statuses can also mean a real failure. So refusesName
+// then writes a file with a portable name. If that write succeeds, the unusual name was at fault.
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()

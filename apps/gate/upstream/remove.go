@@ -109,8 +109,8 @@ func (v *Client) RemoveAll(ctx context.Context, dir string) error {
 	return err
 }
 
-// remove deletes a file or a folder. A 404 counts as success only if the server's root exists. A proxy in front of a dead server
-// also answers 404, although the file still exists.
+// remove deletes a file or a folder. A 404 counts as success only if the server's root exists, because a proxy in front of a dead
+// server answers 404 even for a file that still exists.
 func (v *Client) remove(ctx context.Context, path string) error {
 	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
 	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders

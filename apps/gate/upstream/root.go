@@ -10,8 +10,8 @@ import (
 // This file checks that the upstream is up and has its root folder, and classifies its HTTP statuses.
 
 var (
-	// errNoRoot means that the upstream returns 404 for its root, so its other 404s cannot be trusted. That happens with a proxy
-	// in front of a server that is down, and with a server whose directory is gone.
+	// errNoRoot means that the upstream returns 404 for its root, so its other 404s cannot be trusted. The cause can be a proxy
+	// whose storage server is down, or a server whose directory is gone.
 	errNoRoot = errors.New("the upstream answers 404 for its own root: check that the storage server is running, " +
 		"and that the setting 'upstream' has the right URL")
 	// errNoFolders means that the upstream is a plain HTTP store, which has files but no folders, not even a root.

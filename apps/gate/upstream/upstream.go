@@ -102,8 +102,8 @@ func New(rootURL string, o Options) (*Client, error) {
 		t.Proxy = nil
 		t.MaxIdleConnsPerHost = 256
 		t.TLSHandshakeTimeout = o.Timeout
-		// Apache and Node close an idle connection after 5 s, so close it first. An upload cannot be retried if the server closes
-		// its connection at the same moment.
+		// Apache and Node close an idle connection after 5 s, so the gate closes it sooner. If the server closed a connection
+		// just as an upload began, the upload could not be retried.
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = outbound.WrapWithFailover(t)
 	}
@@ -219,8 +219,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		req.Body = io.NopCloser(body)
 		req.ContentLength = r.length
 	} else {
-		// If this header key is present, net/http retries a request of any method when its idle connection was closed. The nil
-		// value keeps the header from being sent.
+		// A request can fail because the server has closed the idle connection. If this header key is present, net/http then
+		// retries the request, whatever its method. The nil value keeps the header from being sent.
 		r.header["Idempotency-Key"] = nil
 	}
 
@@ -234,8 +234,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	return resp, nil
 }
 
-// status makes a request, and returns only its status. If the resource has a WebDAV lock, as when two uploads create the same
-// folder, a request without a body is retried for a few seconds.
+// status makes a request, and returns only its status. The resource may have a WebDAV lock, as when two uploads create the same
+// folder. In that case, status retries for a few seconds, provided that the request has no body.
 func (v *Client) status(ctx context.Context, r request) (int, error) {
 	locked := errors.New("locked")
 	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.IfErrorIs(locked)}

@@ -27,12 +27,12 @@ type Upload struct {
 	Type string // default application/octet-stream
 
 	// Check is the write's precondition, and may be nil. Its argument is nil if the file does not exist. Check may be called
-	// twice. Between the last call and the write, no other Put or Delete on this Client changes the file. Check's error is
-	// returned unchanged.
+	// twice. Between the last call and the write, no other Put or Delete on this Client changes the file. If Check fails, Put
+	// returns the error unchanged.
 	Check func(old *File) error
 
-	// BeforeOverwrite is called with the old file's metadata right before the file is overwritten, if the server provides the
-	// metadata. Unlike Check, it does not make the write conditional. It may be nil.
+	// BeforeOverwrite is an optional callback that receives the old file's metadata right before the file is overwritten. It is
+	// called only if the server provides the metadata. Unlike Check, it does not make the write conditional.
 	BeforeOverwrite func(old File)
 }
 

@@ -80,8 +80,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Miss
 	return lack
 }
 
-// succeeds reports whether the gate's timestamps show that f is a later version than "was". It ignores an upstream server's
-// timestamps, because a restore resets them.
+// succeeds reports whether the gate's timestamps show that f is a later version than the file "was". It ignores an upstream
+// server's timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)
@@ -91,8 +91,9 @@ func (f File) succeeds(was File) bool {
 	return a.SHA256 == f.SHA256 && b.SHA256 == was.SHA256 && a.Series == b.Series && a.Number > b.Number
 }
 
-// compareAge is positive if a was stored after b, negative if before, and 0 if the order is unknown. It falls back to Modified
-// only if the vault does not report Stored. Such a vault sets Modified itself, whereas other vaults let the holder choose it.
+// compareAge returns a positive number if "a" was stored after "b", a negative number if "a" was stored first, and 0 if the order
+// is unknown. It falls back to the Modified field only if the vault does not report the Stored field. Such a vault sets Modified
+// itself, whereas other vaults let the holder choose the value.
 func compareAge(a, b File) int {
 	switch {
 	case a.Stored.IsZero() != b.Stored.IsZero():

@@ -70,8 +70,8 @@ func unpack(path string) (all []entry) {
 	return all
 }
 
-// pack writes an uncompressed zip archive, and returns its path. It computes the checksum and sizes of an entry unless they
-// are set, so that a test can forge them.
+// pack writes an uncompressed zip archive, and returns its path. It computes an entry's checksum and sizes only if they are
+// unset. A test can therefore forge them.
 func pack(t *testing.T, all []entry) string {
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)

@@ -195,7 +195,7 @@ func (r *Reader) checkIndex() error {
 }
 
 // inferIndex builds an index for an archive from an older browser wallet. It accepts only the exact format that those wallets
-// wrote. Without an index, nothing else would reveal that another tool has changed names or folders.
+// wrote. Such an archive has no index, so only its format can reveal that another tool has changed names or folders.
 func (r *Reader) inferIndex(all []*zip.File) error {
 	errNoIndex := fmt.Errorf("the archive has no %s, so it is not an unmodified export from a wallet. To store its files, "+
 		"unpack it and put them into a vault", indexEntry)

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// FilesOnlyInOlderCopy returns the files of an older copy that r lacks, grouped by strand. The caller can then keep just these
-// files instead of the whole older copy. Ordinary edits on an upstream server cause such differences.
+// FilesOnlyInOlderCopy returns the files that are in an older copy but not in r, grouped by strand. The caller can then keep just
+// these files instead of the whole older copy. Ordinary edits on an upstream server cause such differences.
 //
 // The result is nil if r lacks anything other than files. It is also nil if an affected strand has moved or reports data loss.
 func (r *Reader) FilesOnlyInOlderCopy(older *Reader, wasDeleted func(*Strand, File) bool) (strands []*Strand) {

@@ -91,8 +91,8 @@ func status(g *grant.Content, f GrantFacts) string {
 }
 
 // atGate applies the gate's own rule, grant.Check: a grant is live if it allows access to at least one of its strands. If the
-// wallet has no proof for the provider or the company, the gate may still have one. In that case, atGate assumes that the party
-// is accredited.
+// wallet has no proof for the provider or the company, atGate assumes that this party is accredited, because the gate may still
+// have a proof.
 func atGate(g grant.Content, f GrantFacts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},

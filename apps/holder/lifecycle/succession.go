@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// SuccessorExpiry returns the expiry time of a successor that starts at nowUnix. If lifeSeconds is 0, the successor expires when
-// the old grant would have, and ok is false if that time has passed. All times are in seconds.
+// SuccessorExpiry returns the expiry time of a successor that starts at nowUnix. If lifeSeconds is 0, the successor keeps the old
+// grant's expiry time, and ok is false if that time has passed. All times are in seconds.
 func SuccessorExpiry(old *grant.Content, nowUnix, lifeSeconds int64) (expiry int64, ok bool) {
 	if lifeSeconds > 0 {
 		return nowUnix + lifeSeconds, true
@@ -27,7 +27,7 @@ type Successor struct {
 type ReplacementStep string
 
 // The steps of replacing a grant. The successor is deposited first, so that the company always has a grant. If several devices
-// race, the old grant's gate decides: the first ending receipt that it signs wins.
+// race, the old grant's gate decides. The winner is the successor named in the gate's first ending receipt.
 const (
 	Deposit ReplacementStep = "deposit" // sign the successor, and deposit it
 	Replace ReplacementStep = "replace" // mark the old grant as replaced by the successor that NextReplacementStep returns
@@ -59,8 +59,8 @@ func NextReplacementStep(endingReceipt *grant.ReceiptContent, wantedGrant *grant
 	return Deposit, ""
 }
 
-// is reports whether successor s is equivalent to the wanted grant. A successor from an earlier attempt matches if it has the
-// same expiry or the same lifetime.
+// The "is" method reports whether successor s is equivalent to the wanted grant. A successor from an earlier attempt matches if
+// it has the same expiry or the same lifetime.
 func (s Successor) is(want *grant.Content) bool {
 	c := s.Content
 	sameAccess := c.Aud == want.Aud && slices.Equal(c.Paths, want.Paths) && slices.Equal(c.Links, want.Links)
@@ -68,9 +68,9 @@ func (s Successor) is(want *grant.Content) bool {
 	return sameAccess && sameLife
 }
 
-// SuccessorsToRevoke returns all successors except the one named in the old grant's ending receipt. These grants still allow
-// access, so the caller must revoke them, along with any grants that replace them. The result is nil if the old grant has not
-// ended.
+// SuccessorsToRevoke returns all successors except the one named in the old grant's ending receipt. The returned grants still
+// allow access, so the caller must revoke them, along with any grants that replace them. The result is nil if the old grant has
+// not ended.
 func SuccessorsToRevoke(endingReceipt *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
 		mayLiveOn := !IsFinalStatus(s.Status) || s.Status == string(grant.Replaced)

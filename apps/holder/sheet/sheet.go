@@ -210,8 +210,8 @@ func completeWord(typed string) string {
 	return ""
 }
 
-// Key returns the sheet's private key if the matching public key is in passportKeys. If it is not, Key tries every BIP-39 word in
-// each position, so that the error can name the wrong word. The error's kind is Invalid.
+// Key returns the sheet's private key if the matching public key is in passportKeys. Otherwise it returns an error of kind
+// Invalid. To name the wrong word in that error, Key tries every BIP-39 word in each position.
 func (s Sheet) Key(passportKeys []jws.Multikey) (jws.PrivateKey, error) {
 	fits := func(words []string) bool {
 		key, err := keyOf(words)

@@ -54,8 +54,8 @@ type Store struct {
 }
 
 // Open opens the file at path, and creates it if it does not exist. It normally reads no rows. If a crash has left the file
-// without its freelist, Open must read the whole file (see freelist.go). It then warns through the default logger if the file
-// does not fit in memory.
+// without its freelist, Open must read the whole file (see freelist.go). If such a file does not fit in memory, Open warns
+// through the default logger.
 func Open(path string) (*Store, error) {
 	lacksFreelist, err := preloadWithoutFreelist(path, memory.PageCacheLimit(), slog.Default())
 	if err != nil {
@@ -88,9 +88,9 @@ func Open(path string) (*Store, error) {
 	return s, nil
 }
 
-// mapSize returns the initial size of bbolt's memory mapping of the file. To grow a mapping, bbolt must wait for all
-// readers, so a long Snapshot would block the writers. The mapping is therefore far larger than the file: 64 GiB or four
-// times the file's size. That costs only address space, and no memory.
+// mapSize returns the initial size of bbolt's memory mapping of the file. To grow a mapping, bbolt must wait for all readers, so
+// a long Snapshot would block the writers. The mapping is therefore far larger than the file: 64 GiB or four times the file's
+// size, whichever is more. That costs only address space, and no memory.
 func mapSize(path string) int {
 	size := int64(64 << 30)
 	if info, err := os.Stat(path); err == nil {
@@ -160,8 +160,8 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	}
 	defer func() { _ = tx.Rollback() }()
 
-	// bbolt makes a commit visible before its last fsync has finished. If this View sees such a commit, wait until it is
-	// durable. Otherwise the gate could act on a write that a power failure can still undo.
+	// bbolt makes a commit visible before the commit's last fsync has finished. If this View sees such a commit, wait until the
+	// commit is durable. Otherwise the gate could act on a write that a power failure can still undo.
 	if g := s.committing.Load(); g != nil && g.id == tx.ID() {
 		<-g.done
 	}

@@ -35,8 +35,8 @@ func TestStoreSatisfiesRowsContract(t *testing.T) {
 	})
 }
 
-// updateInOneGroup starts an Update that calls first(). It blocks that Update until n more Updates are queued behind it. Each of
-// those calls later(). The result holds the errors of all Updates.
+// updateInOneGroup starts an Update that calls first(). It blocks that Update until n more Updates are queued. Each queued Update
+// calls later(). The result holds the errors of all Updates.
 func updateInOneGroup(t *testing.T, s *Store, n int64, first, later func(storage.Tx) error) (errs []error) {
 	results := make(chan error, n)
 	errs = append(errs, s.Update(t.Context(), func(tx storage.Tx) error {

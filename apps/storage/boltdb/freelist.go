@@ -24,8 +24,8 @@ import (
 // bbolt rebuilds it by walking all pages in use.
 
 const (
-	// maxFreelist is the longest freelist, in pages, that a commit writes. At this length, a small commit writes about four times
-	// as many bytes as usual. Only Close writes a longer freelist.
+	// maxFreelist is the longest freelist, in pages, that a commit writes. With a freelist this long, a small commit writes about
+	// four times as many bytes as usual. Only Close writes a longer freelist.
 	maxFreelist = 8192
 
 	// shortFreelist replaces maxFreelist during a Snapshot and on a full disk. During a Snapshot, bbolt cannot reuse the pages of
@@ -71,8 +71,8 @@ func (s *Store) canGrow() bool {
 	return total == 0 || free >= minFreeBytes
 }
 
-// writeMissingFreelist makes an empty commit to write the freelist, if the file lacks it and wantsFreelist returns true. A
-// failure is ignored, because it only makes the next Open slower.
+// writeMissingFreelist makes an empty commit, which writes the freelist. It does so only if the file lacks a freelist and
+// wantsFreelist returns true. A failure is ignored, because it only makes the next Open slower.
 func (s *Store) writeMissingFreelist() {
 	_ = s.Update(context.Background(), func(storage.Tx) error {
 		if s.lacksFreelist.Load() && s.wantsFreelist() {
@@ -83,8 +83,8 @@ func (s *Store) writeMissingFreelist() {
 }
 
 // preloadWithoutFreelist reports whether a file lacks its freelist. If so, it reads the file sequentially into the page cache.
-// Without this preload, bbolt would wait for the disk at each page, because it turns readahead off. An error means that the file
-// is damaged.
+// bbolt turns readahead off, so without this preload it would wait for the disk at each page. An error means that the file is
+// damaged.
 //
 // A file larger than cacheBytes would not stay in the cache, so it is neither preloaded nor checked. If cacheBytes is 0, there is
 // no limit.

@@ -47,8 +47,8 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
-// run runs fn in the current group's transaction, starting a new group if needed, and returns fn's error. If any Update in the
-// group has written so far, run also returns the group, and the caller must wait for its commit.
+// run calls fn in the current group's transaction, and returns fn's error. It starts a new group if needed. If any Update in the
+// group has written so far, the method also returns the group. The caller must then wait for the group's commit.
 func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, error) {
 	s.waiting.Add(1)
 	s.mu.Lock()

@@ -53,8 +53,8 @@ func newStore(bucket, prefix, tempDir string) *Store {
 	return s
 }
 
-// Open connects to the bucket at s3URL, which is s3://bucket or s3://bucket/prefix, and checks that it exists. The credentials
-// must allow ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
+// Open connects to the bucket at s3URL, and checks that the bucket exists. The URL has the form s3://bucket or
+// s3://bucket/prefix. The credentials must allow ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
 func Open(ctx context.Context, s3URL string, o Options) (*Store, error) {
 	bucket, prefix, err := s3.ParseLocation(s3URL)
 	if err != nil {

@@ -56,8 +56,8 @@ func (s *Store) versioningWarning(ctx context.Context) string {
 
 // expiresVersions reports whether a rule removes the deleted versions of all blobs.
 func (s *Store) expiresVersions(r lifecycle.Rule) bool {
-	// The rule covers all blobs only if its filter has no condition, such as a tag, other than the prefix. So remove the prefix,
-	// and check what is left.
+	// The rule covers all blobs only if the prefix is its filter's only condition. A tag, for example, would narrow the rule. So
+	// remove the prefix from the filter, and check that nothing is left.
 	filter := r.RuleFilter
 	expiry := r.NoncurrentVersionExpiration
 	prefix := cmp.Or(filter.Prefix, r.Prefix)

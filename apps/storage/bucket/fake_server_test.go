@@ -194,8 +194,8 @@ func TestServerOutageIsReportedAsUnavailable(t *testing.T) {
 	}
 }
 
-// A 404 from a proxy does not mean that the blob is missing. If it were reported as ErrNotFound, the gate would flag intact files
-// as damaged.
+// A 404 from a proxy does not mean that the blob is missing. If the store reported that 404 as ErrNotFound, the gate would flag
+// intact files as damaged.
 func TestProxy404IsReportedAsUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newFakeGoogleStore(t, http.NotFound)

@@ -16,7 +16,7 @@ import (
 
 const (
 	// A blob smaller than smallBlob gets its own buffer, and does not count towards partsInMemory. Such uploads need no
-	// concurrency limit, because the buffer is only about as large as the memory that the upload's connection already uses.
+	// concurrency limit, because each upload's connection already uses about as much memory as the buffer.
 	smallBlob = 32 << 10
 	// partSize limits a blob to 78 GiB, since S3 allows 10,000 parts.
 	partSize = 8 << 20
@@ -27,8 +27,8 @@ const (
 
 // Put uploads the blob with checksums. A large blob is sent as a multipart upload.
 //
-// Put does not leave the splitting into parts to the S3 client. That client would allocate a large buffer for each upload, and
-// cannot send a blob of unknown size to Google Cloud Storage.
+// Put splits the blob into parts itself. The S3 client would allocate a large buffer for each upload, and cannot send a blob of
+// unknown size to Google Cloud Storage.
 func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := storage.CheckBlobName(name); err != nil {
 		return err

@@ -36,7 +36,7 @@ const (
 	smallWrite, largeWrite = 64 << 10, 256 << 10
 
 	// reserve is the disk space, in bytes, that uploads must leave free. On a disk under 2 GiB, an eighth of the disk is reserved
-	// instead. The gate's database is often on the same disk, and a full disk would keep it from recording revocations.
+	// instead. The gate's database is often on the same disk, and could not record revocations if the disk were full.
 	reserve = 256 << 20
 )
 

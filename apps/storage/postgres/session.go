@@ -63,8 +63,8 @@ type row struct{ key, value []byte }
 
 // page returns at most size rows, in order, with from <= key < end.
 func (s *session) page(from, end []byte, size int) (page []row, _ error) {
-	// The query also selects serverIdentity, so that the pool notices a failover. The left join ensures that even an empty page
-	// has one row, with a NULL key, to carry that value.
+	// The query also selects serverIdentity, so that the pool notices a failover. Because of the left join, even an empty page
+	// returns one row. That row has a NULL key, and carries the server's identity.
 	const query = `select key, value, server from (select ` + serverIdentity + ` as server offset 0) one
 		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
 		order by key`

@@ -47,8 +47,8 @@ func parse(url string) (*pgxpool.Config, error) {
 	return config, nil
 }
 
-// takeParam removes a libpq parameter that pgx does not know, and returns its value. pgx would send it to the server as a
-// setting, and the server would reject it.
+// takeParam removes a libpq parameter that pgx does not know, and returns its value. If the parameter stayed, pgx would send it
+// to the server as a setting, and the server would reject it.
 func takeParam(c *pgconn.Config, name string) string {
 	defer delete(c.RuntimeParams, name)
 	return c.RuntimeParams[name]
@@ -129,8 +129,8 @@ func applyTLSVersions(c *pgconn.Config) error {
 	return nil
 }
 
-// applyRest handles the remaining libpq parameters that pgx does not support. It ignores those that have no effect on the store,
-// and rejects those that request a security feature which the store lacks.
+// applyRest handles the remaining libpq parameters that pgx does not support. It ignores a parameter that has no effect on the
+// store. It rejects a parameter that requests an unsupported security feature.
 func applyRest(c *pgconn.Config) error {
 	if name := takeParam(c, "fallback_application_name"); name != "" {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)

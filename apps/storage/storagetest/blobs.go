@@ -29,7 +29,7 @@ func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, chunkBytes int)
 
 	t.Run("a failed upload leaves nothing", func(t *testing.T) {
 		// A truncated request body ends with ErrUnexpectedEOF. io.ReadFull returns the same error for a short final read, so a
-		// store could mistake it for a normal end.
+		// store could mistake the truncation for a normal end.
 		for _, cause := range []error{errRefused, io.ErrUnexpectedEOF} {
 			for _, size := range []int{0, 1000, chunkBytes + 1000} {
 				name := NewBlobName()

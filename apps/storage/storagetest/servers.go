@@ -25,8 +25,8 @@ import (
 // Password is the PostgreSQL user's password, and the S3 server's secret key.
 const Password = "only-for-this-test"
 
-// StartS3 starts SeaweedFS on loopback for the rest of the test, with the empty bucket "vault", and returns its URL. It
-// sets the credentials in the environment, so the test cannot be parallel.
+// StartS3 starts SeaweedFS on loopback for the rest of the test, and returns the server's URL. The server has one empty bucket,
+// "vault". StartS3 sets the credentials in the environment, so the test cannot be parallel.
 func StartS3(t testing.TB) (endpoint string) {
 	t.Helper()
 	weed := testkit.ToolPath(t, "weed")

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// TestCompanyHelpExamplesWorkInProduction runs the commands that "dcann help companies" shows, in a shell. The test adds
-// only the registry's URL, and the steps of the operator and a customer.
+// TestCompanyHelpExamplesWorkInProduction uses a shell to run the commands that "dcann help companies" shows. The test supplies
+// only the registry's URL, and the steps that the operator and a customer must take.
 func TestCompanyHelpExamplesWorkInProduction(t *testing.T) {
 	t.Parallel()
 	if !runInNetworkNamespace(t, "127.0.0.1 localhost org.example\n") {

@@ -51,8 +51,8 @@ func TestResolveWaitsForSlowPublication(t *testing.T) {
 	})
 }
 
-// Each write happens right after a checkpoint, so it stays unpublished for a second. "dcann resolve" and "dcann prove" must not
-// wait for a write to be published, unless the write changed the requested record.
+// Each write happens right after a checkpoint, so it stays unpublished for a second. "dcann resolve" and "dcann prove" may wait
+// for a write to be published only if that write changed the requested record.
 func TestResolveDoesNotWaitForUnrelatedWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -36,8 +36,8 @@ func describedNode(t *testing.T, description func() string, reads http.HandlerFu
 	return node.URL
 }
 
-// The fake nodes report which log they serve, but no leader confirms their reports. "dcann trust" and "dcann zone entry" may
-// print that log only if no node has a pending restore. The script trust_after_restore.txtar tests this on a real cluster.
+// The fake nodes report which log they serve, but no leader confirms their reports. "dcann trust" and "dcann zone entry" must not
+// print that log if any node has a pending restore. The script trust_after_restore.txtar tests this on a real cluster.
 func TestTrustCommandFailsWhileRestoreIsPending(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
@@ -102,8 +102,8 @@ func TestTrustCommandFailsWhileRestoreIsPending(t *testing.T) {
 	})
 }
 
-// "dcann trust --from FILE" queries the URL in FILE, unless --registry or DCANN_REGISTRY gives another URL. With another URL, the
-// command still checks the URL in FILE, and warns if that URL does not serve the log.
+// "dcann trust --from FILE" queries the URL in FILE, unless --registry or DCANN_REGISTRY gives another URL. Even then, the
+// command checks the URL in FILE, and warns if the server there does not serve the log.
 func TestTrustCommandDefaultsToURLInTrustFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

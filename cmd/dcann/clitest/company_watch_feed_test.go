@@ -60,8 +60,8 @@ type watchScene struct {
 	watch        backgroundCommand
 }
 
-// enoughToFollow is a number of customers that makes "dcann watch" follow a registry's log instead of polling. The number
-// includes a margin, so that a test can remove a few customers.
+// enoughToFollow is a customer count at which "dcann watch" follows a registry's log instead of polling. The number includes a
+// margin, so that a test can remove a few customers.
 const enoughToFollow = 105
 
 func newWatchScene(t *testing.T, customers int) *watchScene {
@@ -202,7 +202,7 @@ func TestWatchSkipsUnchangedRecordsWhenReadingLog(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 
-		// Create a record that a weaker rotation key changed almost 72 hours ago, so that the change becomes final in two
+		// Create a record that was changed with a weaker rotation key almost 72 hours ago. The change then becomes final in two
 		// minutes. This needs a new registry, because a registry's clock cannot go back.
 		s.home.Registry = rogue.New()
 		s.home.Skew = 2*time.Minute - 72*time.Hour

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// "dcann watch" keeps separate state for each list, but a list on stdin has no file name to identify it. Even so, the command
-// must not miss a passport change when such a list is edited.
+// "dcann watch" keeps separate state for each list, and identifies a list by its file name. A list on stdin has no name. Even so,
+// the command must not miss a passport change when such a list is edited.
 func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

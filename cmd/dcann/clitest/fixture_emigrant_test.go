@@ -142,8 +142,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore brought back. The restore lost a history that ended with a move to another
-// country. After the erasure, the record's history is longer than that lost history.
+// eraseRestoredRecord erases the record that a restore brought back. Before the restore, the record's history ended with a move
+// to another country, and the restore lost that history. After the erasure, the record's new history is longer than the lost one.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

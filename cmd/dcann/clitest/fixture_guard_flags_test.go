@@ -16,7 +16,7 @@ import (
 // unresponsive server, and against a closed port.
 
 // guardLines holds a command line for each command that no actionTable covers. guardFixture defines the variables in these lines.
-// $server stands for any address other than the registry's, and $admin for an admin socket.
+// $server stands for any address other than the registry's. $admin stands for an admin socket.
 var guardLines = map[string]string{
 	"attest":                "attest --attestor $attestor --sign-key $attestorKey --kind passport --claim family_name=Berg $bob",
 	"attestor release":      "attestor release --admin $admin --yes customer",

@@ -81,8 +81,8 @@ func (j *journey) change(random *rand.Rand) {
 	}
 }
 
-// chooseRestore picks a random country to restore, skipping those for which isBeyondRepair is true. It prefers a country in which
-// the restore would lose a change.
+// chooseRestore picks a random country to restore, skipping those for which isBeyondRepair is true. It prefers a country that
+// would lose a change in the restore.
 func (j *journey) chooseRestore(random *rand.Rand) (country string, ok bool) {
 	var candidates []string
 	for _, c := range j.countries {

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// listServer starts a fake registry for batch lookups, and returns its URL. It calls answer() for each identifier. The argument n
-// is the identifier's position across all batches, starting at 1.
+// listServer starts a fake registry for batch lookups, and returns its URL. The registry calls answer() for each identifier. The
+// callback's argument n is the identifier's position across all batches, starting at 1.
 func listServer(t *testing.T, answer func(n int, id string) wire.ResolveLine) string {
 	t.Helper()
 	n := 0

@@ -69,8 +69,8 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 	}
 }
 
-// requestLogLine matches the server log line for a slow or failed request. The line shows the route pattern and not the path, so
-// it does not reveal the secret in the clerk page's link.
+// requestLogLine matches the server log line for a slow or failed request. The link to the clerk page contains a secret. The log
+// line does not reveal that secret, because it shows the route pattern instead of the path.
 var requestLogLine = regexp.MustCompile(`time=\S+ level=WARN msg="(slow request|request not answered)" route="\w+ /[a-z.{}$/]*" .*\n`)
 
 // startClerkPage runs "dcann org desk", and returns the clerk page's link.
@@ -105,8 +105,8 @@ func startClerkPage(t testing.TB, registry, dir, address string, flags ...string
 	return link, stop
 }
 
-// browse sends a GET request, or a POST if form is not nil. It checks the status, and that the body contains want. The header
-// arguments alternate between names and values.
+// browse sends a GET request, or a POST if form is not nil. It checks that the response has the given status, and that the body
+// contains the text "want". The header arguments alternate between names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))

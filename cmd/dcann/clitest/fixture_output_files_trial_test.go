@@ -114,8 +114,8 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver, the holder whose passport "dcann passport close" closes. If the command has deleted that holder's
-// files, the next run gets a new holder.
+// replaceLeaver resets $leaver. That variable is the holder whose passport is closed by "dcann passport close". If the command
+// has deleted that holder's files, the next run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return

@@ -272,8 +272,8 @@ func (p *person) secondDevice(d *deployment) *person {
 	return other
 }
 
-// retryUntilSuccess repeats a command as long as it exits with ExitUnavailable, and returns its stdout. atLeast is the minimum
-// number of such failures that the test expects.
+// retryUntilSuccess repeats a command as long as it exits with ExitUnavailable, and returns the last run's stdout. atLeast is the
+// minimum number of such failures that the test expects.
 func (p *person) retryUntilSuccess(atLeast int, args ...string) string {
 	p.t.Helper()
 	for interrupted := range 20 {

@@ -260,8 +260,8 @@ func (f *proxyFixture) download(address, token string) string {
 	return string(text)
 }
 
-// customer is a holder with purchases/2026.json at the first gate. Its methods query the gates directly, because a
-// wallet command would finish pending work and so hide a failure.
+// customer is a holder with purchases/2026.json at the first gate. The type's methods query the gates directly. A wallet command
+// would finish pending work, and could thereby hide a failure.
 type customer struct {
 	*person
 	fixture  *proxyFixture
@@ -275,7 +275,7 @@ func (f *proxyFixture) newCustomer() *customer {
 }
 
 // anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. The customer is replaced
-// every 12 calls, so that its lists stay short.
+// every 12 calls, to keep the customer's lists short.
 func (f *proxyFixture) anyCustomer() *customer {
 	if f.uses%12 == 0 {
 		f.sharedCustomer = f.newCustomer()

@@ -18,8 +18,8 @@ import (
 type action struct {
 	user *person
 	args []string
-	// tookEffect queries the gate, and reports whether the action is done. It is nil for a read-only command, which must instead
-	// print the same output as without a fault.
+	// tookEffect queries the gate, and reports whether the action is done. It is nil for a read-only command. Such a command must
+	// print the same output with and without a fault.
 	tookEffect func(stdout, stderr string) bool
 	// alreadyDoneText is part of the error that a retry prints if the first attempt took effect. If this field is empty, a retry
 	// must succeed.

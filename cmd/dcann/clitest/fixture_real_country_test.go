@@ -118,8 +118,8 @@ func (s *configuredServer) launch(flags ...string) {
 	s.running = startCommand(s.country.t, nil, append([]string{s.words, "--config", s.config}, flags...)...)
 }
 
-// start starts the server unless it is running, and waits until it is ready. If needsOthers is set, it waits only until the
-// database file exists.
+// start launches the server if it is not running, and waits until it is ready. If needsOthers is set, the method waits only until
+// the database file exists.
 func (s *configuredServer) start(flags ...string) {
 	t := s.country.t
 	t.Helper()

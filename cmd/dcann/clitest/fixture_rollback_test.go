@@ -67,8 +67,8 @@ func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	time.Sleep(time.Second)
 }
 
-// checkUndeleteAfterRollback moves a strand, and rolls the new vault back to just before it received the move's nth write. It
-// then expects "dcann vault undelete" to recover all files. It returns false if the move makes fewer than n writes.
+// checkUndeleteAfterRollback moves a strand, and then rolls the new vault back to its state just before the move's nth write. It
+// expects "dcann vault undelete" to recover all files. It returns false if the move makes fewer than n writes.
 func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 	d := newTwoDevices(t)
 	snapshot, restore := d.withSnapshots(d.newVault)

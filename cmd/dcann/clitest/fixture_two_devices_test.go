@@ -57,8 +57,8 @@ func (d *twoDevices) interruptAfterDeposit(args ...string) {
 	d.oldVault.intercept(nil) // back to normal service
 }
 
-// afterStrandsAreRead sets up a race with the laptop's next command. The phone runs args after the laptop has read the strands,
-// but before the laptop signs its operation.
+// afterStrandsAreRead sets up a race with the laptop's next command. The phone runs the given command after the laptop has read
+// the strands, but before the laptop signs its operation.
 func (d *twoDevices) afterStrandsAreRead(args ...string) {
 	d.laptop.interceptPosts(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
 		answer := httptest.NewRecorder()

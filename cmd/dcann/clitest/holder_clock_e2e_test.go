@@ -18,8 +18,8 @@ import (
 // revokingCommands lists the commands that may contact a gate even with a stale proof, because they revoke grants.
 var revokingCommands = []string{"grant revoke", "grant deny", "strand remove", "compare withdraw"}
 
-// Every holder command runs once for each offset in wrongClocks. The action tables supply its set-up and the check of its effect.
-// tryWithClock defines the expected outcome.
+// Every holder command runs once for each offset in wrongClocks. The action tables say how to set up each command, and how to
+// check its effect. tryWithClock defines the expected outcome.
 func TestEveryHolderCommandHandlesWrongClock(t *testing.T) {
 	for _, command := range holderCommands() {
 		t.Run(command, func(t *testing.T) {
@@ -46,7 +46,7 @@ func TestEveryHolderCommandHandlesWrongClock(t *testing.T) {
 }
 
 // tryWithClock runs an action with a clock that is wrong by the given offset. A small offset must not matter. With a large
-// offset, the command may fail with a message that contains the given words. Even then, it must send its revocations.
+// offset, the command may fail with a message that contains the given words. Even then, the command must send its revocations.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 

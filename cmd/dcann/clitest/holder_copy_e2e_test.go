@@ -24,8 +24,8 @@ import (
 //   - expectShopReads takes the content that the shop must get, or the expected error reason.
 //   - expectGrants takes the statuses of all grants, in alphabetical order.
 
-// The laptop transfers a grant from an export, unaware that the phone has revoked the grant. Once the old vault is reachable
-// again, the laptop must end the grant's successor.
+// The laptop moves a strand from an export, and reissues a grant at the new vault. It does not know that the phone has revoked
+// that grant. Once the old vault is reachable again, the laptop must end the reissued grant.
 func TestWalletEndsSuccessorOfGrantRevokedElsewhere(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -86,8 +86,8 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 		d.expectShopReads(unnamed, "revoked")
 		d.expectShopReads(kept, "shoes")
 
-		// Each of the two moves replaced the kept grant with a successor. The other two grants are revoked, and so is the
-		// successor that one of them got.
+		// Each of the two moves replaced the grant "kept" with a successor. The grants "unnamed" and "revoked" have been revoked.
+		// So has the successor that the phone issued for "revoked".
 		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }

@@ -128,8 +128,8 @@ func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 	})
 }
 
-// A gate does not delete folders while its upstream fails the gate's safety test. With --abandon, the holder must still be able
-// to close the passport.
+// If a gate's upstream fails the safety test, the gate does not delete folders. With --abandon, the holder must still be able to
+// close the passport.
 func TestAbandonFlagClosesPassportDespiteUndeletableFolder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

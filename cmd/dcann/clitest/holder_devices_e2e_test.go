@@ -80,8 +80,8 @@ func TestConcurrentRenewalsLeaveOneLiveGrant(t *testing.T) {
 	})
 }
 
-// If the phone cannot read the current strands, it must fail and report that. Its own copy may be outdated, since the laptop may
-// have moved the strands.
+// If the phone cannot read the current strands, the command must fail and say why. The phone's saved list of strands may be
+// outdated, since the laptop may have moved them.
 func TestCommandsFailIfStrandListIsUnavailable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -110,8 +110,8 @@ func TestWalletRepeatsRevocationsThatVaultLost(t *testing.T) {
 		d.laptop.mustRun("grant", "renew", "--yes", string(renewed.name))
 		d.phone.expectGrants("live", "live", "replaced", "revoked") // the phone learns of the revocation and the renewal
 
-		// Make the vault list the ended grants as live. Record each request with which the wallet ends one of these grants again.
-		// Also record whether the request names a successor.
+		// Make the vault list the ended grants as live. The wallet then ends these grants again. Record each such request, and
+		// whether it names a successor.
 		var mu sync.Mutex
 		var ended []string
 		alive := rewriteResponses(vault.PathHolder, func(list string) string {

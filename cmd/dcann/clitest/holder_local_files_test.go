@@ -166,8 +166,8 @@ func TestUploadCannotDropRecordsWithoutReplaceFlag(t *testing.T) {
 		p.mustRun("vault", "put", "--replace", stored, write("c"))
 		p.expectStdout(strings.TrimSpace(payments("c")), "vault", "get", stored)
 
-		// Like an upload from a file, an upload from stdin is refused if it would drop records. The check must not consume any of
-		// the input.
+		// An upload is refused if it would drop records, whether it comes from a file or from stdin. That check must not consume
+		// any of the input.
 		p.stdin = payments("d")
 		p.expectExit(program.ExitUsage, "--replace", "vault", "put", stored, "-")
 		p.stdin = payments("c", "d")

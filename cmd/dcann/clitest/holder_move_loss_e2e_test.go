@@ -36,7 +36,7 @@ func reportDataLoss(w http.ResponseWriter, r *http.Request, backend http.Handler
 }
 
 // A move is interrupted, and the old vault then reports data loss. Some copied files are now missing or different at the old
-// vault. The move must keep those copies, whether it is repeated or cancelled.
+// vault. The copies of those files must be kept, whether the move is repeated or cancelled.
 func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	t.Parallel()
 	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {

@@ -158,8 +158,8 @@ func TestNewSheetSurvivesInterruptionAtEachRequest(t *testing.T) {
 }
 
 // interruptReplacement interrupts a sheet replacement at the request with the given index, and then repeats the command. If the
-// "handled" argument is true, the registry processes that request first. The result is false if the command sends too few
-// requests to reach the index.
+// "handled" argument is true, the registry processes that request before the interruption. The result is false if the command
+// sends too few requests to reach the index.
 func interruptReplacement(t *testing.T, address, flags string, index int, handled bool) bool {
 	p := newPerson(t, address)
 	id := p.runLine("wallet init --sheet ./sheet")

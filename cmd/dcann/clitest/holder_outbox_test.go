@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestRetryAfterLostResponseWritesOnce drops the response to each command that writes, and repeats the command as its error
-// advises. The retry must not write again, and must print the result of the first run.
+// TestRetryAfterLostResponseWritesOnce runs each command that writes, and drops the registry's response. It then repeats the
+// command, as the error message advises. The retry must not write again, and must print the result of the first run.
 func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -151,7 +151,7 @@ func TestSupersededWriteIsSignedAgainOnRetry(t *testing.T) {
 }
 
 // Setting the same organisation status repeatedly must not block the next status change. If a repeated status were given a future
-// timestamp, the registry would reject the next one as older.
+// timestamp, the next change would look older, and the registry would reject it.
 func TestRapidStatusChangesAreAllAccepted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)

@@ -27,8 +27,8 @@ func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
 		p.runLine("strand edit purchases --visibility granted")
 		p.expectGrants("live", "revoked")
 
-		// Undoing the change makes the strand private but leaves its open grant unrevoked. Wallets of release 0.20.0 leave the
-		// same state. Making the strand public again must not revive that grant.
+		// Undoing the change makes the strand private, but does not revoke the strand's open grant. Wallets of release 0.20.0 can
+		// also leave a strand in this state. Making the strand public again must not revive that grant.
 		open()
 		p.runLine("wallet recover --yes --keep-keys --undo %s --wallet ./other ./sheet", p.history(id).Lineage().Head)
 		p.expectGrants("live", "revoked", "strand-gone")

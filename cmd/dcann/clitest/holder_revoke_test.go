@@ -85,8 +85,8 @@ func TestWalletRequiresReceiptToTreatGrantAsEnded(t *testing.T) {
 	})
 }
 
-// A gate that starts before its disk is mounted seems to have no customers, but its grants come back at the next start. A
-// revocation in the meantime must fail, and be completed later.
+// A gate that starts before its disk is mounted seems to have no customers, but its grants come back at the next start. While the
+// disk is missing, a revocation must fail. The wallet must complete the revocation later.
 func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -111,8 +111,8 @@ func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
 	})
 }
 
-// A gate that has erased a customer has none of that customer's folders, just like a gate without its disk. But the erasure has
-// revoked the grants, so the holder's revocation succeeds.
+// After a gate erases a customer, it has none of that customer's folders. A gate without its disk looks the same. But the erasure
+// has revoked the grants, so the holder's revocation succeeds.
 func TestRevocationSucceedsAfterGateErasesCustomer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -22,8 +22,8 @@ func (d *deployment) backdate(root string) {
 	}
 }
 
-// A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. If that may have happened, an export
-// must not discard the previously exported version of a file. It must save that version in an extra archive.
+// A WebDAV server behind a gate can be restored from a backup without the gate's knowledge. If such a restore may have happened,
+// an export must not discard the previously exported version of a file. The export must save that version in an extra archive.
 func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

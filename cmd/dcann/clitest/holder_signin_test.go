@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A repeated sign-in reuses its grant until the holder adds a strand of a class that the shop requests. A strand that the holder
-// has excluded once stays excluded.
+// A repeated sign-in reuses its grant until the holder adds a strand with a data class that the shop requests. Once the holder
+// has excluded a strand, later sign-ins exclude it too.
 func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// TestRegistryCannotSwapStrands uses a dishonest registry that swaps the IDs of two strands in its responses. A provider that
-// accepts a strand by its ID must not sign an acceptance for the other strand.
+// TestRegistryCannotSwapStrands uses a dishonest registry whose responses swap the IDs of two strands. When a provider accepts a
+// strand by its ID, the command must not sign an acceptance for the other strand.
 func TestRegistryCannotSwapStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -73,7 +73,7 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 	})
 }
 
-// A vault has lost a grant whose successor is at another vault. "grant confirm" must not revive the lost grant, and "grant
+// A vault has lost a grant. The grant's successor is at another vault. "grant confirm" must not revive the lost grant, and "grant
 // revoke" must end the successor.
 func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -107,8 +107,8 @@ func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 	})
 }
 
-// The wallet treats a provider's 404 as "no gate, so no grants" only if there is no sign that the provider ever had a gate. If
-// there is such a sign, the grant list might be incomplete, so the command must fail.
+// The wallet normally takes a provider's 404 to mean "no gate, so no grants". If there is any sign that the provider once had a
+// gate, the grant list might be incomplete, so the command must fail.
 func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -21,7 +21,7 @@ type undoWay struct {
 	name   string
 	source string // the Go file that builds the undo operation
 
-	// undo undoes the operation op on a new device. The device's directory contains the files "sheet" and "safe.pem". The
+	// undo reverses the operation "op" from a new device. The device's directory contains the files "sheet" and "safe.pem". The
 	// function first runs the command without saying which keys to keep, as a hasty user would. It then follows the program's
 	// advice.
 	undo func(p *person, id, op string, wasThief bool)
@@ -61,8 +61,9 @@ var undoWays = []undoWay{
 // restore, so they have a separate test.
 const repairSource = "cmd/dcann/internal/commands/recordcmd/repair.go"
 
-// chooseKeys checks that a command refused to sign because it cannot tell which keys to keep. The refusal suggests two commands:
-// one for a theft, and one for the holder's own mistake. chooseKeys returns the one that wasThief selects.
+// chooseKeys checks that a command refused to sign because the choice of keys to keep was unclear. The refusal suggests two
+// commands: one for a theft, and one for the holder's own mistake. chooseKeys returns the first if wasThief is true, and
+// otherwise the second.
 func chooseKeys(refusal commandResult, wasThief bool) []string {
 	refusal.t.Helper()
 	refusal.expect(program.ExitUsage, "nothing was signed")
@@ -155,8 +156,8 @@ func TestUndoOnSameDeviceAddsNoKey(t *testing.T) {
 	})
 }
 
-// After a restore, the key "phone" signs a change, and the repair undoes that change. The operations that the restore lost still
-// list the key, so the repair must ask whether to keep the key.
+// After a restore, the key "phone" signs a change, and the repair undoes that change. The key is still listed in the operations
+// that were lost in the restore, so the repair must ask whether to keep it.
 func TestRepairAsksWhetherToKeepSuspectKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")

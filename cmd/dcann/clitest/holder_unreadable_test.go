@@ -32,9 +32,9 @@ func (d *deployment) removeGrantFile(p *person, name grant.Name) string {
 	return file.Grant
 }
 
-// withNewMember re-signs a grant with an unknown JSON member, as a future release might, and returns the new grant's ID. The gate
-// would reject the new grant, so the gate keeps the old one. An interceptor translates between the two grants in all traffic, and
-// re-signs the receipts.
+// withNewMember adds an unknown JSON member to a grant, as a future release might, and signs the grant again. It returns the new
+// grant's ID. The gate would reject the new grant, so the gate keeps the old one. An interceptor translates between the two
+// grants in all traffic, and re-signs the receipts.
 func (d *deployment) withNewMember(p *person, g grantRef) (name string) {
 	old, err := jws.Parse([]byte(d.removeGrantFile(p, g.name)), grant.MaxText)
 	d.check(err)

@@ -44,8 +44,8 @@ func (p *person) readOnlyKey() string {
 	return key
 }
 
-// A signed change is saved before it is sent, so that a retry sends the same one. Saving it must work even if the key's directory
-// is read-only.
+// A signed change is saved before it is sent, so that a retry sends the same change. Saving the change must work even if the
+// key's directory is read-only.
 func TestWriteSucceedsIfKeyDirectoryIsReadOnly(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

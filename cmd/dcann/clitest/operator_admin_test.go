@@ -92,8 +92,8 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 // the operator to rejoin it. That advice would be wrong for a node whose data is intact.
 func TestUnreachableNodeIsNotReportedAsDiverged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		// In each case, the "nodes" field is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the text
-		// in the "prints" field, and stderr must contain wantText.
+		// In each case, the "nodes" field is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the
+		// value of the "prints" field. Stderr must contain wantText.
 		for _, tt := range []struct{ nodes, prints, wantText string }{
 			// n2 has diverged.
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,

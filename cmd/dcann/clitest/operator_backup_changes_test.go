@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/internal/backups/lastbackup"
 )
 
-// Every retained backup must lead to the same state, once it is restored and the later change files are replayed. The test runs
-// three rounds with --keep 2. Each round writes an encrypted full backup and a change file.
+// Restoring any retained backup and replaying the later change files must give the same state. The test runs three rounds with
+// --keep 2. Each round writes an encrypted full backup and a change file.
 func TestEveryRetainedBackupRestoresToSameState(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

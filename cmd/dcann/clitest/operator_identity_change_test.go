@@ -73,7 +73,7 @@ func TestPresignedUpdateIsSubmittedWithItsApproval(t *testing.T) {
 }
 
 // Another machine signed the update, and the operator submitted it. The organisation's wallet therefore does not recognise the
-// update, and "org check" must print the command that confirms it.
+// update. "org check" must print the command with which the organisation can confirm the update.
 func TestOrgCheckExplainsHowToConfirmUnrecognisedUpdate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A company with a new name or LEI may have been sold. Accrediting the change keeps the company's grants if the owner is the
-// same, and ends them if not. No command may therefore accredit the change until the operator has said whether the owner is the
-// same.
+// A company with a new name or LEI may have been sold. If the owner is the same, accrediting the change keeps the company's
+// grants. If the owner is new, it ends them. Every command must therefore refuse to accredit the change until the operator has
+// said whether the owner is the same.
 func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

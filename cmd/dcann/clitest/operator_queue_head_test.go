@@ -9,7 +9,7 @@ import (
 )
 
 // An applicant renames itself after the queue was exported as CSV. Each row's "head" cell names the operation that was reviewed.
-// "dcann org accredit" must use that cell to detect the change, however the reviewer has edited the file.
+// "dcann org accredit" must use that cell to detect the change, no matter how the reviewer has edited the file.
 func TestAccreditationFailsIfApplicantChangedSinceReview(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

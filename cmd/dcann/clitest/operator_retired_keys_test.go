@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The directories of n1 and n9 belong to removed nodes, and still hold the old checkpoint key and backup recipient. Neither key
-// may be copied to a new node or into the zone entry.
+// The directories of n1 and n9 belong to removed nodes. They still hold two old keys: the checkpoint key and the backup
+// recipient's public key. Neither key may be copied to a new node or into the zone entry.
 func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1", "next.pem")
@@ -101,8 +101,8 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		description = strings.ReplaceAll(description, next, p.runLine("key new --out ./other.pem"))
 		p.resultOf("%s", both).expect(program.ExitOK, conflict)
 
-		// An operator who has taken over a registry (the successor) does not have its first policy. The successor's policy chain
-		// starts at a policy signed with one of the successor's own keys.
+		// A successor is an operator who has taken over a registry. The successor does not have the registry's first policy. The
+		// successor's policy chain starts at a policy signed with one of the successor's own keys.
 		settings := string(rogue.Must(os.ReadFile(p.file("D/n1/node.yaml"))))
 		p.writeFile("D/n1/node.yaml", strings.Replace(settings, "\npolicy:", "\n# policy:", 1))
 		p.resultOf(entry).expect(program.ExitOK, next, "!WARNING")

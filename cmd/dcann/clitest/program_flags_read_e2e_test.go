@@ -34,7 +34,7 @@ var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecur
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",
 	"ProofWait": "proof-wait", "PassphraseFile": "passphrase-file", "ProxyByName": "proxy-by-name"}
 
-// neverRead lists, by command name, flags that the call graph reaches but the command never reads. The code that reads them runs
+// neverRead lists, for each command, the flags that the call graph wrongly reports as read. The code that reads these flags runs
 // only for other kinds of server, or for "dcann config check".
 var neverRead = map[string][]string{
 	"dcann serve":        {"ca", "insecure", "proxy-all", "proxy-by-name"},
@@ -46,9 +46,9 @@ var neverRead = map[string][]string{
 // them.
 var stillAccepted = map[string][]string{"dcann demo": {"passphrase-file", "wallet"}}
 
-// TestGlobalFlags checks that the help of each command shows exactly the global flags that its code can read. It builds a static
-// call graph, walks it from each command, and compares the result with cli/help/flags.txt. If a command's effect annotation
-// allows a prompt, the walk must also reach a prompt.
+// TestGlobalFlags checks that the help of each command shows exactly the global flags that the command's code can read. It builds
+// a static call graph, walks the graph from each command, and compares the result with cli/help/flags.txt. If a command's effect
+// annotation allows a prompt, the walk must also reach a prompt.
 func TestGlobalFlags(t *testing.T) {
 	t.Parallel()
 	if len(flagOfField) != len(program.SharedFlagNames()) {
@@ -167,9 +167,9 @@ func (g callGraph) declaring(f any) (found []*declaration) {
 	return found
 }
 
-// flagsRead returns the global flags that are read by code reachable from roots. An interface call is assumed to reach the method
-// of the same name on every type that the reachable code mentions. The result always includes --output, which sets the format of
-// errors.
+// flagsRead returns the global flags that are read by code reachable from roots. An interface call is assumed to reach every
+// method of that name, but only on types that the reachable code mentions. The result always includes --output, which sets the
+// format of errors.
 func (g callGraph) flagsRead(roots []*declaration) []string {
 	flags := []string{"output"}
 	seen := map[*declaration]bool{}

@@ -37,8 +37,8 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 			return errorOfParse(registry.ParseSignedPolicy([]byte(signed.Compact())))
 		},
 	} {
-		// Version 2 is reported as newer, even if an unknown member precedes it. An unknown member in version 1 is malformed, and
-		// so is a quoted version.
+		// Input with version 2 is reported as newer, even if an unknown member precedes the version. Input with version 1 and an
+		// unknown member is malformed. So is input whose version is a quoted string.
 		for text, newer := range map[string]bool{`{"v":2}`: true, `{"more":[1],"v":2}`: true, `{"v":1,"more":1}`: false, `{"v":"2"}`: false} {
 			expectNewer(t, name+" "+text, read(text), newer)
 		}

@@ -17,16 +17,16 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// Every path setting of every server rejects an unexpanded ~ or $. Otherwise "data: ~/registry" would create a
-// directory named ~, and the node would bootstrap a second registry in it.
+// Every path setting of every server rejects an unexpanded "~" or "$". Otherwise "data: ~/registry" would create a directory
+// named "~", and the node would bootstrap a second registry in it.
 func TestServersRejectPathsWithUnexpandedTildeOrVariable(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "settings.yaml")
 	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
 	tried := 0
 
-	// try checks that the flag f rejects a path with ~ or $. Successive calls cycle through the path forms, and through the three
-	// ways to set a value: flag, environment variable and config file.
+	// try checks that the flag f rejects a path with "~" or "$". Successive calls cycle through the path forms, and through the
+	// three ways to set a value: flag, environment variable and config file.
 	try := func(words []string, f *pflag.Flag, prefix string) {
 		tried++
 		value := prefix + forms[tried%len(forms)]

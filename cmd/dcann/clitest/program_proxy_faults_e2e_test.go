@@ -53,7 +53,7 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 }
 
 // everyRequest injects six of the nine faults at every request. The other three faults take turns from request to request. With
-// -all-faults, it injects all nine at every request.
+// the flag -all-faults, all nine faults are injected at every request.
 func everyRequest(requests []string) []faultproxy.Rule {
 	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {

@@ -18,7 +18,7 @@ import (
 const willHold = "will be held"
 
 // plantBackupFromClone imitates a backup from a clone that is ahead of the original server. It creates an empty file, because
-// servers read only a backup's name. It copies the name of the given backup, and substitutes a later time and position.
+// servers read only a backup's name. The file is named like the given backup, but with a later time and position.
 func plantBackupFromClone(t *testing.T, like string) {
 	time.Sleep(time.Minute)
 	name := regexp.MustCompile(`\d{8}T\d{6}Z`).ReplaceAllString(filepath.Base(like), time.Now().UTC().Format("20060102T150405Z"))

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// TestScripts runs the scripts in testdata/script in virtual time, with dcann in this process. An argument with * is expanded as
-// a glob, and a trailing < FILE redirects standard input. An empty variable is treated as unset. These commands replace
-// testscript's exec, kill and wait:
+// TestScripts runs the scripts in testdata/script in virtual time, with dcann in this process. An argument with "*" is expanded
+// as a glob, and a trailing "< FILE" redirects standard input. An empty variable is treated as unset. These commands replace
+// testscript's "exec", "kill" and "wait":
 //
 //	[!] run dcann …      run a command; it must succeed, or fail if ! is given
 //	start NAME dcann …   run a server in the background

@@ -130,7 +130,8 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 
 	// With "--to -", the command fails but still writes the backup. If it wrote nothing, the pipeline's last command would
 	// silently store an empty file.
-	// Keep an exact copy of stdout. A backup may end in a whitespace byte, which commandResult would trim.
+	//
+	// The test keeps an exact copy of stdout, because a backup may end in a whitespace byte that commandResult would trim.
 	var piped strings.Builder
 	c.stdoutCopy = &piped
 	backUp("--to -").expect(program.ExitRefused, "it is not encrypted", "age-keygen", "none")
@@ -350,8 +351,8 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
 	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
 
-	// --timeline is required, because the restore has no other source for the timeline: this backup's custom file name omits it,
-	// and the gate's data directory is lost.
+	// --timeline is required, because the restore has no other way to learn the timeline. This backup's custom file name does not
+	// include the timeline, and the gate's data directory is lost.
 	g.expectGate(program.ExitRefused, "--timeline", "restore", own)
 	timeline := regexp.MustCompile(`Z-(\w{12})`).FindStringSubmatch(dated)[1]
 

@@ -141,7 +141,8 @@ func TestGateRunsUnderServiceManager(t *testing.T) {
 	}
 
 	// The watchdog sends SIGABRT. By default, a Go program then exits with status 2, and the systemd unit does not restart the
-	// gate after that status. The unit's environment must therefore make the gate die from the signal instead.
+	// gate after that status. The unit must therefore set an environment variable that makes the gate die from the signal
+	// instead.
 	unit := f.expectGate(program.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
 	f.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
 	f.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does

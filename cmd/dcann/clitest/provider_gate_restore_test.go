@@ -144,8 +144,8 @@ func TestGateRestoreExplainsSkippedOrDamagedBackupFiles(t *testing.T) {
 	})
 }
 
-// A script can be fast enough to do all of this in one second: write the journal's last change file, stop the gate, restore it,
-// and back it up again.
+// A fast script can do four things within one second: write the journal's last change file, stop the gate, restore it, and back
+// it up again. Even then, the old and new timelines must not overlap.
 func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -299,8 +299,8 @@ func TestUnattendedTestRestoreFailsIfJournalIsOld(t *testing.T) {
 	})
 }
 
-// Production's backup directory holds two journals. Production's own journal revokes one of Alice's grants. The other comes from
-// a gate that was restored for a test, and erases Alice. A restore must replay only production's journal.
+// Production's backup directory holds two journals. Production's own journal revokes one of Alice's grants. The other journal
+// erases Alice, and comes from a gate that was restored for a test. A restore must replay only production's journal.
 func TestGateRestoreDoesNotGuessTimelineOfRenamedBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")

@@ -173,8 +173,8 @@ func TestGateRestoreNeverRevivesRevokedGrant(t *testing.T) {
 	})
 }
 
-// The gate must not create an empty journal if its journal is missing. The journal may have been moved without a change to the
-// "revocations" setting, or its disk may not be mounted.
+// If the journal is missing, the gate must not create an empty one. Someone may have moved the journal without updating the
+// "revocations" setting, or the journal's disk may not be mounted.
 func TestGateWithLostJournalRequiresAcceptLossFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")

@@ -9,8 +9,8 @@ import (
 )
 
 // A strand resolves to its URL only while the provider's acceptance is valid. The acceptance is signed with old.pem, whose key ID
-// is sign-1. Neither replacing nor removing that key affects the acceptance. It becomes void only when the key is declared
-// stolen.
+// is sign-1. Neither replacing nor removing that key affects the acceptance. The acceptance becomes void only when the key is
+// declared stolen.
 func TestAcceptanceIsValidUntilKeyIsDeclaredStolen(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A destructive change must be spelled out in three places: by a direct update, at each step of offline signing, and in the
-// history. Each case starts from the previous case's result. old.pem has the key ID sign-1, and new.pem gets sign-2.
+// A destructive change must be spelled out in three places: in the output of a direct update, at each step of offline signing,
+// and in the history. Each case starts from the previous case's result. old.pem has the key ID sign-1, and new.pem gets sign-2.
 func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)

@@ -17,7 +17,7 @@ import (
 )
 
 // The explorer's pages show keys, public strands and history. They must hide private strands. They must also hide a provider's
-// name if the provider is not accredited. In runLine, DID stands for the provider "Vault", and ./NAME for a key file.
+// name if the provider is not accredited. In runLine, "DID" stands for the provider "Vault", and "./NAME" stands for a key file.
 func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)

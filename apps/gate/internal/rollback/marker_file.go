@@ -56,8 +56,8 @@ func ReadMarkerFile(journalPath, journalID string) (marker MarkerFile, _ error) 
 		return marker, nil
 	}
 
-	// The next two checks return err if the text is invalid. After a failed read, err is the read error. If the read succeeded
-	// but the file is damaged, err is nil.
+	// The next two checks fail if the file is unreadable or its text is invalid. Both return err, which is nil unless the read
+	// failed.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp
@@ -106,8 +106,8 @@ func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 
 // IsDataMissingFrom reports whether the store described by storeRow lacks data that the gate wrote in its last run.
 //
-// A store with a new ID can still have the data, if it was migrated from the old store or restored from a backup. It is accepted
-// if the migration or restore happened after the gate's last write.
+// A store with a new ID can still have the data, if it was migrated from the old store or restored from a backup. Such a store is
+// accepted if the migration or restore happened after the gate's last write.
 func (f MarkerFile) IsDataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // there is no data to lose, or the store is the same

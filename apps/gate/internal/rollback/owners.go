@@ -6,8 +6,9 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// A database copied with a tool such as pg_dump has the same rows as the original, but different gates run on it. So the store
-// lists its owners: the gates whose jobs may delete files. A gate is identified by the ID of its revocation journal.
+// The store lists its owners: the gates whose jobs may delete files. The list tells a database from a copy made with a tool such
+// as pg_dump. The copy has the same rows, but different gates run on it. A gate is identified by the ID of its revocation
+// journal.
 //
 // When an owner finds another gate's heartbeat in the store, it adds that gate to the list. No owner runs on a copy, so the
 // copy's gates are never added.
@@ -44,8 +45,8 @@ func IsStoreOwner(t *rows.Txn, storeID, journalID string) bool {
 	return len(owners) == 0 || slices.Contains(owners, journalID)
 }
 
-// DatabaseCopyName returns the branch name in the list of owners. The name distinguishes a promoted copy of a database from the
-// original, whose name is empty.
+// DatabaseCopyName returns ownersRow.Branch, the name that distinguishes a promoted copy of a database from the original. The
+// original's name is empty.
 func DatabaseCopyName(t *rows.Txn, storeID string) string {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
@@ -68,8 +69,8 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 	return !upToDate && IsStoreOwner(t, storeID, journal)
 }
 
-// updateOwners brings the stored list of owners up to date. Call it before each heartbeat. If the store has no list, any gate
-// that has written a heartbeat counts as an owner, so a heartbeat written first would make this gate an owner.
+// updateOwners brings the stored list of owners up to date. Call it before each heartbeat. If the store has no list yet, every
+// gate with a heartbeat counts as an owner. Writing the heartbeat first could then wrongly make this gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
 		AddStoreOwners(t, storeID, journal, DatabaseCopyName(t, storeID))

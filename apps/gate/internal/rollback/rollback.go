@@ -91,9 +91,9 @@ func (r LossHistory) waitingSince() (last int64) {
 	return last
 }
 
-// TrashPurgeSuspendedSince returns the time of the latest restore or rollback for which a journal was not replayed, or 0. That
-// journal may record the undeletion of a file that the store still has in its trash. Purging of the trash is therefore suspended
-// until accounts.TrashRetention has passed since the returned time.
+// TrashPurgeSuspendedSince returns the time of the latest restore or rollback after which some journal was not replayed, or 0 if
+// there is none. That journal may record that a file was undeleted, while the store still has the file in its trash. The trash is
+// therefore not purged until accounts.TrashRetention has passed since the returned time.
 func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
@@ -145,8 +145,8 @@ func (gd *Guard) Check(ctx context.Context) (warnings []string, _ error) {
 // nothing to repair. The caller holds checkLock.
 func (gd *Guard) verify(ctx context.Context) error {
 	for {
-		// The generation rises whenever a rollback is suspected: with each new database connection, and with each increment
-		// of invalidations. Requests wait until gd.verified has caught up with it.
+		// The generation rises whenever a rollback is suspected: with each new database connection, and with each increment of
+		// gd.invalidations. Requests wait until gd.verified has caught up with the generation.
 		generation := gd.generation()
 		seen, knownRestore := gd.stamps.snapshot()
 
@@ -217,8 +217,9 @@ func (gd *Guard) adoptRestoreState(restored int64, past LossHistory) {
 	}
 }
 
-// recordRollback records in the store that it was rolled back, and which journals must be replayed. The argument "seen" holds the
-// stamps that this gate remembers, and knownRestore is the time of the last restore or rollback that this gate has observed.
+// recordRollback writes two facts to the store: that a rollback happened, and which journals must be replayed. The argument
+// "seen" holds the stamps that this gate remembers. knownRestore is the time of the last restore or rollback that this gate has
+// observed.
 func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore int64) error {
 	var storeRow rows.StoreInfo
 	var from int64
@@ -306,9 +307,9 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 	journaledKeys := gd.journaledKeys
 	gd.mu.Unlock()
 
-	// Read the journal's size first, and the stamps afterwards. An entry is appended only after it was committed or became
-	// pending, so the stamps cover every committed entry up to that size. If nothing is pending, a store that has these stamps
-	// has all of those entries.
+	// Read the journal's size first, and the stamps afterwards. A change is appended to the journal only after it was committed
+	// or became pending. The stamps therefore include the commit of every non-pending entry up to that size. If nothing is
+	// pending, a store with these stamps has every entry up to that size.
 	now := gd.now()
 	size, err := gd.journal.Size()
 	if err != nil {

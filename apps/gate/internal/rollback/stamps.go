@@ -19,12 +19,12 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// stamps detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter in
-// the store that each writing transaction raises, and that the gate also remembers. A store with a lower stamp than the gate
-// remembers has lost commits. The Guard then replays the journal, the gate's file of revocations and deletions.
+// stamps detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter in the
+// store. Each writing transaction raises a stamp, and the gate remembers the new value. If a stored stamp is lower than the
+// remembered value, the store has lost commits. The Guard then replays the journal, the gate's file of revocations and deletions.
 //
-// A single stamp would serialise all transactions on one row. So each concurrent transaction uses its own stamp, in a
-// numbered slot. Slot 0 is for the Guard's own updates.
+// A single stamp would serialise all transactions on one row. So each concurrent transaction uses its own stamp, in a numbered
+// slot. Slot 0 is for the Guard's own updates.
 //
 // To remember the stamps across restarts, the gate saves them in the marker file, a small file beside the journal.
 type stamps struct {

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The revocation journal records which customer uses each upstream folder. Without it, a restore would lose track of some files:
-// it loses the Folder rows and PrefixLeftovers rows that are newer than the backup, but the files stay at the upstream. The
-// journal outlives an erased customer, so it identifies the customer and the folder only by their aliases.
+// The revocation journal records which customer uses each upstream folder, so that the gate can still find all files after a
+// restore. A restore loses the Folder rows and PrefixLeftovers rows that are newer than the backup, but the files stay at the
+// upstream. The journal outlives an erased customer, so it identifies the customer and the folder only by their aliases.
 
 // FolderClaim records whether a folder at the upstream may contain a customer's files.
 type FolderClaim struct {
@@ -16,8 +16,9 @@ type FolderClaim struct {
 	State            ClaimState
 	Counter          int64 // orders the journal's entries for this customer and folder
 
-	// Reserved is true if the store may have neither a Folder row nor a PrefixLeftovers row for the upstream folder. A reserved
-	// claim keeps the folder from being assigned to another passport, and lets the customer's erasure find the folder.
+	// Reserved is true if this claim may be the store's only record of the upstream folder, with no Folder row or PrefixLeftovers
+	// row. A reserved claim keeps the folder from being assigned to another passport, and lets the customer's erasure find the
+	// folder.
 	Reserved bool   `cbor:",omitempty"`
 	Name     string `cbor:",omitempty"` // the real name of a reserved folder, if known
 }

@@ -1,6 +1,6 @@
-// Package rows is the schema of a gate's store, and gives typed, transactional access to it.
+// Package rows is the schema of a gate's store, and gives typed, transactional access to the store.
 //
-// All keys are in rows.go, with the row types that many packages share. Any other row type is in the package that manages
-// it. A row is encoded by the names of its exported fields, so renaming or exporting a field changes the stored format.
-// Start reading at Store.
+// rows.go defines all keys, and the row types that many packages share. Any other row type is in the package that manages it. A
+// row is encoded by the names of its exported fields, so renaming or exporting a field changes the stored format. Start reading
+// at Store.
 package rows

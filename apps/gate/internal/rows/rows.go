@@ -86,8 +86,8 @@ const (
 	PrefixTrash      = "t/" // + passport + "/" + id: TrashItem
 	PrefixAssertion  = "u/" // + hash of client and jti: when the used assertion expires
 	PrefixHeartbeat  = "v/" // + journal ID: the time of that gate's last heartbeat
-	// PrefixJournalOffset + journal ID holds the offset up to which the store has that journal's entries. PrefixJournalOffset +
-	// journal ID + "/" + slot holds a stamp.
+	// The key PrefixJournalOffset + journal ID holds an offset in that journal. The store has all entries up to the offset. The
+	// same key followed by "/" + slot holds a stamp.
 	PrefixJournalOffset  = "w/"
 	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Row
 	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when grants.Pruner next checks the grant
@@ -238,8 +238,8 @@ func (p *Folder) StrandsForGrantCheck() []grant.Strand {
 // ErrNotYourFolder is returned for a folder that is missing, deleted or owned by another passport.
 var ErrNotYourFolder = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
-// DisclosedStrand is one version of a folder's strand. The registry record may have only a strand's digest, so the holder
-// discloses the content to the gate.
+// DisclosedStrand is one version of a folder's strand. The holder discloses the strand's content to the gate, because the
+// registry record may list only the digest.
 type DisclosedStrand struct {
 	grant.Strand
 	Missing int64 `cbor:",omitempty"` // when the gate found that the holder's record lacks this version, in Unix seconds
@@ -262,8 +262,8 @@ type File struct {
 	Lost *LostFileVersions `cbor:",omitempty"`
 }
 
-// LostFileVersions describes the file versions that the store has lost. It holds the counters of the newest delete and the
-// newest undelete that the journal records for them.
+// LostFileVersions describes the file versions that the store has lost. It holds two counters from the journal entries for those
+// versions: one from the newest delete, and one from the newest undelete.
 type LostFileVersions struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.

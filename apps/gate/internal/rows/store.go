@@ -21,8 +21,10 @@ type Store struct {
 	Rows  storage.Rows
 	cache *rowCache
 
-	// After a commit, Update starts background work in these queues. Either may be nil.
-	// CountQueue counts the file changes for subscribed grants. A task's key is the key of a row under PrefixUncounted.
+	// After a commit, Update starts background work in the next two queues. Either queue may be nil.
+	//
+	// CountQueue counts the file changes for subscribed grants. Each of its tasks has the same key as a row under
+	// PrefixUncounted.
 	CountQueue  *tasks.Queue
 	NoticeQueue *tasks.Queue // notifies companies of new receipts; keyed by company
 }
@@ -44,8 +46,8 @@ type Txn struct {
 	storage.Txn
 	cache *rowCache
 
-	// Presigned is a receipt that the caller signed before the update, so that the update holds the lock for less time. It may be
-	// nil. If the grant has gained another receipt since then, grants.Receipts.add signs a new receipt.
+	// Presigned is nil, or a receipt that the caller signed before the update. Signing early lets the update hold the lock for
+	// less time. If the grant has gained another receipt in the meantime, grants.Receipts.add signs a new receipt.
 	Presigned *grant.Receipt
 
 	// Actor is the client that requested the update, if any. The gate does not notify a client of the client's own actions.

@@ -17,16 +17,16 @@ type Pass struct {
 	Name string
 	Poll time.Duration // how often the gate checks whether the pass is due
 
-	// Due returns the goal of the next run, such as the month to process, or "" if no run is needed. It is passed the state of
-	// the previous run.
+	// Due returns the goal of the next run, such as the month to process. It returns "" if no run is needed. The argument "last"
+	// is the state of the previous run.
 	Due    func(ctx context.Context, last PassState) (goal string, _ error)
 	Stages func(goal string) []Stage
 	// Hold, if not nil, suspends the pass for as long as it returns an error.
 	Hold func(context.Context) error
 }
 
-// Stage is one scan within a pass. It resumes after the position resumeAfter, which is empty for a new scan. Otherwise
-// resumeAfter is a prefix of a position that the stage once reported to its ProgressFunc.
+// Stage is one scan within a pass. It resumes after the position resumeAfter. For a new scan, resumeAfter is empty. For an
+// interrupted scan, it is a prefix of a position that the stage reported to its ProgressFunc.
 type Stage func(ctx context.Context, resumeAfter string, reportProgress ProgressFunc) error
 
 // ProgressFunc is a stage's progress callback. All work up to the position is finished, and itemsVisited counts the items

@@ -43,7 +43,7 @@ func (q *Queue) Trigger(key string) {
 }
 
 // RunTasks calls run() for each triggered key until ctx is cancelled. If the key is triggered again during the call, RunTasks
-// calls run() once more. A call can prevent that by receiving the trigger from its "retriggered" channel.
+// calls run() once more. To avoid the extra call, run() can receive the trigger from its "retriggered" channel.
 func (q *Queue) RunTasks(ctx context.Context, run func(ctx context.Context, key string, retriggered <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

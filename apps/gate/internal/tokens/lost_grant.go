@@ -7,9 +7,9 @@ import (
 )
 
 // This file reports that a grant has ended even if the store has lost the grant, as after a restore from an older backup. The
-// revocation journal holds only the grant ID, so a replayed row does not name the company. To show that it is the grant's
-// company, the client supplies the signed grant. The ID is a hash of the grant, so the client cannot substitute a different
-// company.
+// revocation journal holds only the grant ID, so a replayed row does not name the company. The client therefore supplies the
+// signed grant, which shows that the grant was issued to this client. The ID is a hash of the grant, so the client cannot
+// substitute a different company.
 
 // maxSuccessors limits the rows that one unauthenticated request reads. Clients do not follow a longer chain of replacement
 // grants.
@@ -33,7 +33,7 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 	return row.Deposit, row.IsRevokedOrReplaced() && row.Content.Grantee.ID == ""
 }
 
-// leadsTo reports whether the given grant ID identifies g, or one of its successors at the same provider. Successors at other
+// leadsTo reports whether the given grant ID identifies g, or a successor of g at the same provider. Successors at other
 // providers are excluded, because the gate has not checked that they are for the same company.
 func leadsTo(t *rows.Txn, g *grant.Grant, name grant.Name) bool {
 	current := g.Name

@@ -62,7 +62,7 @@ func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 }
 
 // change edits the stored rows.StoreInfo row. Before the edit, it records any newly reported key thefts and upgrades the row's
-// format. A new theft revokes all secrets.
+// format. If there is a new theft, it also revokes all secrets.
 func (ts *Secrets) change(ctx context.Context, edit func(*rows.StoreInfo)) error {
 	return ts.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		var row rows.StoreInfo
@@ -161,10 +161,10 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// PersistSecretRevocation records in the store any key theft that this gate has learned of. This keeps the old secrets revoked at
-// other gates and after a restart.
+// PersistSecretRevocation records in the store any key theft that this gate has learned of. The old secrets then stay revoked
+// after a restart, and other gates reject them too.
 //
-// It also upgrades the store's format, because a database failover can bring back an old format with a permanent secret.
+// It also upgrades the store's format, because a database failover can bring back an old format whose secret never expires.
 func (ts *Secrets) PersistSecretRevocation(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {

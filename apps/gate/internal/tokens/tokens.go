@@ -32,7 +32,7 @@ type Service struct {
 	Guard   *rollback.Guard
 }
 
-// errNotGrantedCompany is the only error for a client that fails to prove that a grant was issued to it. It does not reveal
+// errNotGrantedCompany is the error for every client that fails to prove that it is a grant's company. The error does not reveal
 // whether the grant exists.
 var errNotGrantedCompany = grant.Errorf(vault.Unauthorised,
 	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client. %s", HowToFindGrantID)

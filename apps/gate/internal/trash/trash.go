@@ -23,8 +23,8 @@ import (
 // An account has two totals for its quota: Live excludes the trash, and Held includes it.
 //
 // Deletes and undeletes also go into the revocation journal, which is replayed if the store loses writes. Each journal entry gets
-// the next value of a counter in the holder's account. The counter is approximately the time in microseconds. The folder or file
-// keeps that value in its field Act, so that a replay can tell whether an entry is newer than the row.
+// the next value of a counter in the holder's account. The counter is approximately the time in microseconds. The row of the
+// folder or file keeps the entry's counter in its Act field, so that a replay can tell whether an entry is newer than the row.
 type Bin struct {
 	Store rows.Store
 	Now   func() time.Time
@@ -94,8 +94,8 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 	return trashKey
 }
 
-// DeleteFolder moves a folder into the trash, and stores its row. The cause of the deletion is a value such as
-// journal.DeletedByMove, and is recorded in the Version field of the journal entry.
+// DeleteFolder moves a folder into the trash, and stores the folder's updated row. The "cause" argument is a value such as
+// journal.DeletedByMove. The same value is recorded in the Version field of the journal entry.
 func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, cause string) {
 	if cause == journal.DeletedByMove {
 		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path), rows.LeftByMove)

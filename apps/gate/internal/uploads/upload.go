@@ -198,8 +198,8 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// UnderlyingError replaces a non-nil err with the error from reading the upload, if reading failed. Otherwise it returns err. The
-// method is needed because storage backends wrap a reader's error in many ways.
+// UnderlyingError returns the upload's read error if err is non-nil and reading failed. Otherwise it returns err. The method is
+// needed because storage backends wrap a reader's error in many ways.
 func (u *Upload) UnderlyingError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// readClientKey reads the key for private_key_jwt client authentication. It accepts a key made by "dcann key new", or an RSA key,
-// which some identity providers require.
+// readClientKey reads the key for private_key_jwt client authentication. It accepts a key made by "dcann key new". It also
+// accepts an RSA key, because some identity providers require RSA.
 func readClientKey(ring *keyring.Keyring, file string) (crypto.Signer, error) {
 	text, _ := program.ReadTextFile(file, 16<<10) // ReadKey below reports read errors
 	if key, isRSA := parseKey(text).(*rsa.PrivateKey); isRSA {

@@ -114,8 +114,8 @@ func restore(ctx context.Context, s *settings.Settings, backup *backups.Reader) 
 	return restored, nil
 }
 
-// announceContacts lists the webhooks and vaults that the restored connector will call. It always warns the operator to stop the
-// original connector, because it cannot detect whether that connector is still running.
+// announceContacts lists the webhooks and vaults that the restored connector will call. The restore cannot detect whether the
+// original connector is still running, so announceContacts always warns the operator to stop the original.
 func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Rows) {
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
@@ -146,8 +146,9 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	}
 }
 
-// webhookOrigins returns the scheme and host of each application's webhook URL. It omits the rest, which may be secret. If the
-// "applications" setting is missing or invalid, "known" is false. No error is returned, so that the restore can continue.
+// webhookOrigins returns the scheme and host of each application's webhook URL. It omits the rest of the URL, which may be
+// secret. If the "applications" setting is missing or invalid, the "known" result is false. No error is returned, so that the
+// restore can continue.
 func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	entries, err := r.applications.Entries()
 	if err != nil || len(entries) == 0 {

@@ -119,8 +119,8 @@ to 100 per second. With --retry, the listing resumes after a gate restart.`,
 	})
 }
 
-// fetchCustomers returns either the complete customer list or an error, so that nobody bills from a partial list. If the response
-// breaks off after some customers, fetchCustomers requests only the rest, because a long list takes over an hour.
+// fetchCustomers returns either the complete customer list or an error, so that nobody bills from a partial list. Fetching a long
+// list takes over an hour. If the response breaks off after some customers, fetchCustomers therefore requests only the rest.
 func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Customer, error) {
 	progress := o.NewProgress("customers")
 	defer progress.End()
