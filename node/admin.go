@@ -24,9 +24,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the admin API, which the operator's commands call. Most routes need the current session. A session is
-// the node's open state database, Raft cluster and API server. The node replaces its session after it has installed a
-// snapshot, so at times it has none.
+// This file serves the admin API, which the operator's commands call. Most routes need the current session. A session is the
+// node's open state database, Raft cluster and API server. The node replaces its session after installing a snapshot, so at times
+// there is no session.
 
 // adminServer returns the HTTP server of the admin API. adminAccess guards it. Any node can serve a call that
 // concerns the whole registry. Bodies are JSON unless noted.
@@ -199,8 +199,8 @@ func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) 
 // maxAdminBody is the maximum size of an admin request's JSON body, in bytes.
 const maxAdminBody = 64 << 10
 
-// adminJSON is like adminCall, for a request with a JSON body. It adds the decoded arguments to the call's line in the server
-// log, so the request type Q must hold no secret.
+// adminJSON is like adminCall, for a request with a JSON body. It writes the decoded arguments to the server log, so the request
+// type Q must hold no secret.
 func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error)) http.Handler {
 	return n.adminCall(func(s *session, r *http.Request) (any, error) {
 		body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
@@ -266,8 +266,8 @@ const backupStallLimit = 10 * time.Minute
 // maxClusterVersionBody is the maximum size of the body of POST /level, in bytes.
 const maxClusterVersionBody = 16
 
-// sessionEndGrace is how long a client may take to finish its request once the session has ended. The next
-// session cannot start until all requests have finished, so a stalled client would otherwise block the node.
+// sessionEndGrace is how long a client may take to finish its request once the session has ended. The next session cannot start
+// until all requests have finished. Without this limit, a stalled client would block the node.
 const sessionEndGrace = 2 * time.Second
 
 // adminHandler serves each request with the handler that handlerFor returns for the current session. When the session ends, the

@@ -17,8 +17,8 @@ const (
 	historyBurst = time.Millisecond
 )
 
-// verifyHistories serves GET /histories. The cursor is a record's identifier, which must not be logged. The client sends it in
-// the query, because queries are never logged.
+// verifyHistories serves GET /histories. The cursor is a record's identifier, which must not be logged. The client sends the
+// cursor in the query string, because query strings are never logged.
 func verifyHistories(s *session, r *http.Request) (any, error) {
 	began := time.Now()
 	resumed := began

@@ -27,8 +27,8 @@ func setValues(c *Config) {
 	}
 }
 
-// Each setting must be passed on to the package that uses it. A setting that is dropped, or shadowed by a field of the same name,
-// would be accepted and documented, but ignored.
+// Each setting must be passed on to the package that uses it. The test catches a setting that is dropped on the way, or shadowed
+// by a field of the same name. Such a setting would be accepted and documented, but have no effect.
 func TestSettingsArePassedToAPIAndCluster(t *testing.T) {
 	t.Parallel()
 	n := &Node{version: "test"}

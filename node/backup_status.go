@@ -16,8 +16,8 @@ import (
 // maxBackupHours is the age at which the last full backup is overdue. It matches the alert DcannBackupOld.
 const maxBackupHours = 30
 
-// addBackups adds to o the newest backups that the members' profiles report. It also adds a warning or note if a backup is
-// overdue or missing.
+// addBackups finds the newest backups in the members' profiles, and adds them to the overview. It also adds a warning or note if
+// a backup is overdue or missing.
 func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now time.Time) {
 	var silent []string
 	for _, member := range o.Nodes {
@@ -45,8 +45,8 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	switch {
 	case len(silent) > 0: // these members are down, or run a release that does not report backups
 		o.Notes = append(o.Notes, finding+", but these members have not reported theirs: "+strings.Join(silent, ", "))
-	// This is only a note, because a backup may exist that the members do not know about, for example after one of them lost its
-	// disk.
+	// A missing backup gets a note and not a warning. A backup may exist that the members do not know about, for example after
+	// one member has lost its disk.
 	case o.LastBackup == nil:
 		o.Notes = append(o.Notes, finding+": take one with dcann backup, and check that the backup timers run")
 	default:
@@ -54,8 +54,8 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	}
 }
 
-// newerBackup returns the later of two backups: the known one, which may be nil, and the member's. The argument "seconds" is the
-// Unix time of the member's backup, or 0 if the member has none.
+// newerBackup returns the later of the known backup and the member's backup. The argument "known" may be nil. The argument
+// "seconds" is the Unix time of the member's backup, or 0 if the member has none.
 func newerBackup(known *wire.RecordedBackup, member string, seconds int64) *wire.RecordedBackup {
 	at := wire.Time(registry.MillisOf(time.Unix(seconds, 0)))
 	if seconds == 0 || known != nil && known.Time >= at {

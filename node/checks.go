@@ -29,8 +29,8 @@ func (n *Node) checks(s *session) readiness.List {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
-// probeChecks returns the checks for /readyz. If one of the checks from n.conditions fails, probeChecks returns only those,
-// because the others could block on a hung disk.
+// probeChecks returns the checks for /readyz. If a check from n.conditions fails, probeChecks returns only the checks from
+// n.conditions, because the remaining checks could block on a hung disk.
 func (n *Node) probeChecks(s *session) readiness.List {
 	if list := n.conditions(s); list.Err() != nil {
 		return list
@@ -102,8 +102,8 @@ func (n *Node) registryChecks(s *session) readiness.List {
 // liveChecks returns the checks that "dcann cluster status" omits from its warnings, because that command prints dedicated lines
 // for the members and the cluster version.
 func (n *Node) liveChecks(s *session) readiness.List {
-	// Registry time is the leader's time as recorded in the entries. It never goes back, so it stays ahead after a leader's clock
-	// was too fast.
+	// Registry time is the leader's time as recorded in the entries. It never goes backwards. If a leader's clock was once too
+	// fast, registry time therefore stays ahead of a correct clock.
 	var timeAhead, late string
 	published := s.store.Log().CurrentPublication()
 	if ahead := s.cluster.RegistryTimeAheadBy(); ahead > 0 {

@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/internal/pemfile"
 )
 
-// clientTLS returns the TLS configuration for outgoing connections: to the hosts of the root zone (the signed list of all
-// registries), and to witnesses (the servers that cosign this registry's log). It trusts the system's certificate
-// authorities and the ones in Config.CA. The error's kind is Invalid.
+// clientTLS returns the TLS configuration for connections to witnesses and to the hosts of the root zone. Witnesses are the
+// servers that cosign this registry's log, and the root zone is the signed list of all registries. The configuration trusts the
+// system's certificate authorities and the ones in Config.CA. The error's kind is Invalid.
 func (c Config) clientTLS() (*tls.Config, error) {
 	if c.CA == "" {
 		return new(tls.Config), nil

@@ -15,8 +15,8 @@ import (
 )
 
 // checkData reports whether the data directory holds a registry. It rejects a directory in which a reset or restore was
-// interrupted. It also rejects one that has a state but no Raft log. If the node began a new Raft log there, it would lose the
-// entries that the state had not flushed, and could vote twice in one term. The error's kind is Invalid.
+// interrupted. It also rejects a directory that has a state but no Raft log. With a new, empty Raft log, the node would lose the
+// entries that were not yet flushed to the state, and could vote twice in one term. The error's kind is Invalid.
 func checkData(data string) (exists bool, err error) {
 	if err := checkResetFinished(data); err != nil {
 		return false, err
@@ -48,8 +48,8 @@ func checkData(data string) (exists bool, err error) {
 	return false, nil
 }
 
-// restrictDir creates dir if needed, and makes it accessible only to its owner, because its files contain personal data, such as
-// private strands. It restricts each file too, since a file may be linked or copied elsewhere.
+// restrictDir creates dir if needed, and makes it accessible only to its owner. The directory holds personal data, such as
+// private strands. restrictDir also restricts each file, since a file may be linked or copied elsewhere.
 func restrictDir(dir string) error {
 	if err := vfsutil.MakeDir(vfs.Default, dir); err != nil {
 		return err

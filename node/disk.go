@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// startFree is how many bytes must be free for a node to start. The node needs this space because it writes to its files when it
-// opens them. If the free space is between startFree and Config.MinFree, the node starts and serves reads, but rejects writes.
+// startFree is how many bytes must be free for a node to start. The space is needed because opening the node's files also writes
+// to them. If the free space is between startFree and Config.MinFree, the node starts and serves reads, but rejects writes.
 const startFree = 8 << 20
 
 // checkSpace returns an error if fewer than "min" bytes are free under dir. With so little space, opening the files could fail
@@ -25,8 +25,8 @@ func checkSpace(dir string, min uint64) error {
 	return nil
 }
 
-// diskLog logs when the disk is nearly full, and when there is space again. It does not refuse writes: the
-// cluster does that. Only one goroutine may use it.
+// diskLog logs when the disk is nearly full, and when there is space again. It only logs: package cluster refuses the writes.
+// Only one goroutine may use a diskLog.
 type diskLog struct {
 	min uint64
 	low bool

@@ -12,7 +12,7 @@ import (
 const handOverEvery = time.Second
 
 // runDrain makes /readyz fail, and returns after Config.ShutdownDelay or when ctx is done. A node that was never ready skips the
-// delay, because no load balancer sends it requests.
+// delay, because no load balancer sends requests to such a node.
 func (n *Node) runDrain(ctx context.Context) {
 	var delay time.Duration
 	if n.mayGetRequests() {

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver/explorer/apireference"
 )
 
-// This file sets up the explorer, a web page for looking up records. The page shows only results whose proofs a resolver (the
-// verifying client library) has checked against a registry's signed log. The resolver needs that log's key. It gets the key from
-// the root zone, or from this node if no root zone is configured.
+// This file sets up the explorer, a web page for looking up records. The page shows only results that a resolver (the verifying
+// client library) has checked against a registry's signed log. The resolver needs that log's key. It gets the key from the root
+// zone, or from this node if no root zone is configured.
 
 // explorerAnswers is how many records the explorer's resolver caches.
 const explorerAnswers = 1000

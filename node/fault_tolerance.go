@@ -25,8 +25,8 @@ import (
 // probeTimeout limits the DNS lookups and requests for one group of servers.
 const probeTimeout = 2 * time.Second
 
-// faultTolerance reports whether clients could still write and get proofs after the loss of any one machine. They need
-// a majority of healthy voters, one of the endpoints in the root zone, and a quorum of witnesses.
+// faultTolerance reports whether clients could still write and get proofs after the loss of any one machine. For that, clients
+// need a majority of healthy voters, one of the endpoints in the root zone, and a quorum of witnesses.
 func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) *wire.Survival {
 	if o.Leader == "" {
 		return &wire.Survival{Detail: "there is no leader"}
@@ -219,8 +219,8 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing,
 	return machines, failing, reasons
 }
 
-// machineOf returns an identifier of the machine behind host: its lowest IP address. Two names of one machine thus
-// get the same identifier. A name that does not resolve counts as a separate machine.
+// machineOf identifies the machine behind host by the host's lowest IP address. Two names of one machine thus get the same
+// identifier. A name that does not resolve counts as a separate machine.
 func machineOf(ctx context.Context, host string) string {
 	ip, err := netip.ParseAddr(host)
 	if err != nil && host != "localhost" {

@@ -21,11 +21,11 @@ const markerText = "This node's registry was founded. " +
 	"While this file exists, the node founds no second one on an empty data directory.\n"
 
 // foundingMarkers returns the possible paths of the marker file: one beside the node's key, and one in Parts.MarkerDir. It
-// returns no paths unless the node has a first policy file and a key. The key can be a checkpoint key (n.logSigner) or a TLS key
-// for the cluster.
+// returns paths only if the node has both a first policy file and a key. The key can be a checkpoint key (n.logSigner) or a TLS
+// key for the cluster.
 //
 // The file name contains a hash that identifies the registry, so that a marker file does not block bootstrapping a different
-// registry. The hash covers the log's origin and public key. If the node signs no log, it covers the policy file instead.
+// registry. The hash covers the log's origin and public key. If the node signs no log, the hash covers the policy file instead.
 func (n *Node) foundingMarkers() (markers durable.MarkerFile) {
 	c := n.config
 	policyFile, policy, err := readPolicy(c.Policy)
@@ -67,8 +67,8 @@ func (c Config) RegistryCountry() registry.Country {
 	return c.Country
 }
 
-// RequiresManualBootstrap reports whether an empty node bootstraps a registry only at the operator's request. This is always true
-// in a real country, because a rebuilt server may have no trace of an earlier registry.
+// RequiresManualBootstrap reports whether an empty node must wait for the operator's request before it bootstraps a registry. A
+// node of a real country must always wait, because a rebuilt server may have no trace of an earlier registry.
 func (c Config) RequiresManualBootstrap() bool {
 	country := c.RegistryCountry()
 	return c.ManualFounding || country != "" && !country.UserAssigned()

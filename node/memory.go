@@ -27,14 +27,15 @@ const (
 	// minMemoryLimit is the limit below which the budgets stop shrinking.
 	minMemoryLimit = 192 << 20
 
-	// minRequestBytes is the smallest memory budget for requests. With less, the largest request would not fit into one client
-	// address's share. That request transfers a passport from another country, and holds twice wire.MaxAttached in memory.
+	// minRequestBytes is the smallest memory budget for requests. With a smaller budget, one client address's share would be too
+	// small for the largest request. The largest request transfers a passport from another country, and needs 2 ×
+	// wire.MaxAttached bytes of memory.
 	minRequestBytes = 112 << 20
 
 	// baseMemory is what a busy node needs besides its budgets and the Merkle map.
 	baseMemory = 88 << 20
 
-	// mapCopies is how many copies of the top of the Merkle map can be in memory at once. One is the live copy. A backup or a
+	// mapCopies is how many copies of the Merkle map's top levels can be in memory at once. One is the live copy. A backup or a
 	// full check needs three more: one for its snapshot of the state, one to load the stored map for comparison, and one to
 	// rebuild the map from the rows.
 	mapCopies = 4

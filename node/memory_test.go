@@ -37,8 +37,8 @@ func TestBudgetsShrinkWithMemoryLimit(t *testing.T) {
 	}
 }
 
-// When a node warns of too little memory, it names the limit that it needs. That limit must be enough, and 128 MiB less must be
-// too little. The expected limits come from the table in docs/reference/sizing.md.
+// When a node warns of too little memory, it recommends a memory limit. That limit must be enough, and a limit that is 128 MiB
+// lower must be too small. The expected limits come from the table in docs/reference/sizing.md.
 func TestRecommendedMemoryLimitIsSufficient(t *testing.T) {
 	for passports, wantMiB := range map[int64]int64{100_000: 384, 1_000_000: 448, 10_000_000: 768, 100_000_000: 3520} {
 		mapBytes := 7 * passports // the Merkle map's size in memory

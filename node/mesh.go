@@ -28,13 +28,13 @@ import (
 // This file connects package cluster to the other nodes. The mesh is the node's peer port and its mutual-TLS connections
 // (package peer). It carries Raft's messages, and the calls (RPCs) between nodes, such as a forwarded write.
 
-// flushInterval is the longest time between two flushes of the state. It is long because every fourth flush, however small,
-// causes a whole level of tables to be rewritten. A long interval is safe, because the memtable size bounds how much must be
-// replayed after a crash.
+// flushInterval is the longest time between two flushes of the state. The interval is long because flushes are expensive: every
+// fourth flush, however small, rewrites a whole level of tables. A long interval is safe, because the memtable size bounds how
+// much must be replayed after a crash.
 const flushInterval = 2 * time.Minute
 
-// cluster returns the configuration for package cluster. The links parameter is nil if the node calls no other node. That is the
-// case if the node runs alone, or if the configuration is used only for validation, for Restore or for a forced Recover.
+// The "cluster" method returns the configuration for package cluster. Pass nil for "links" if the node calls no other node. A
+// node makes no calls when it runs alone, or when the configuration is only for validation, for Restore or for a forced Recover.
 func (c Config) cluster(links peerrpc.Network) cluster.Config {
 	k := cluster.Config{
 		Settings: c.ClusterSettings, Dir: filepath.Join(c.Data, raftDir), Name: c.Name,
@@ -89,7 +89,7 @@ func openMesh(n *Node) (*peer.Mesh, error) {
 
 // peerConfig returns the settings of the peer port. Only nodes that are known to the cluster may connect. While this node is
 // opening its data (n.current is nil), it has no member list yet, so every node with a valid certificate may connect. A
-// connection alone gives no access: the cluster checks the sender of each call, and of each read from a Raft stream.
+// connection alone gives no access: the cluster checks the sender on every call, and on every read from a Raft stream.
 func (n *Node) peerConfig() peer.Config {
 	c := n.config
 	return peer.Config{
@@ -284,8 +284,8 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 	}
 	c := &acceptedConn{Conn: conn, layer: l, from: peer.RemoteNodeName(conn)}
 
-	// Any of these connections may carry a snapshot, so each gets the snapshot's TCP timeout. An error can be ignored. Without
-	// this timeout, a snapshot transfer still works, but gives up sooner during a network outage.
+	// Any of these connections may carry a snapshot, so each gets the snapshot's TCP timeout. It is safe to ignore a failure to
+	// set the timeout: a snapshot transfer still works, but gives up sooner during a network outage.
 	_ = peer.SetTCPUserTimeout(conn, peerrpc.SnapshotStallTimeout)
 
 	l.mu.Lock()

@@ -25,8 +25,8 @@ const (
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
 //
 // Raft sets one deadline for a whole message. For a snapshot, that deadline grows with the snapshot's size. A single deadline has
-// two drawbacks: a slow link misses it on every attempt, and a stalled receiver blocks a large snapshot for hours. progressConn
-// instead gives each chunk its own deadline, which has an upper limit.
+// two drawbacks. On a slow link, every attempt times out. If the receiver stalls, a large snapshot blocks for hours. progressConn
+// instead gives each chunk its own deadline, and caps that deadline.
 //
 // Only Read and Close are safe for concurrent use.
 type progressConn struct {

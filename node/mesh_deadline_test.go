@@ -18,8 +18,8 @@ type pipeLayer struct {
 
 func (l pipeLayer) Dial(raft.ServerAddress, time.Duration) (net.Conn, error) { return l.conn, nil }
 
-// A large Raft message may take longer than its deadline while the receiver keeps reading. A receiver that stalls
-// makes it time out, however far off the deadline is.
+// A large Raft message may take longer than its deadline while the receiver keeps reading. If the receiver stalls, the write
+// times out, however far off the deadline is.
 func TestRaftDeadlineIsExtendedWhileMessageProgresses(t *testing.T) {
 	t.Parallel()
 	const chunks = 20

@@ -182,8 +182,8 @@ func raftMetrics(out metric.SampleWriter, status cluster.Status) {
 	out.Counter("dcann_forward_errors_total", "Forwarded writes that failed, or got no answer.", status.ForwardErrors)
 }
 
-// The function "behind" returns how many entries index lags behind target. The two are not read atomically, so index may be the
-// higher one. The result is then 0.
+// The function "behind" returns how many entries index lags behind target. Callers do not read the two values atomically, so
+// index may exceed target. The result is then 0.
 func behind(index, target uint64) float64 { return float64(target - min(index, target)) }
 
 func (n *Node) scrubMetrics(out metric.SampleWriter, s *session, status cluster.Status) {

@@ -287,8 +287,8 @@ type offsetClock struct {
 
 func (c *offsetClock) Now() time.Time { return c.Machine.Now().Add(time.Duration(c.by.Load())) }
 
-// The node writes with a clock that is an hour ahead, and the clock is then corrected. Registry time stays ahead, and both
-// /readyz and the metric report by how much.
+// The node writes with a clock that is an hour ahead, and the clock is then corrected. Registry time stays ahead. Both /readyz
+// and the metric must report how far ahead it is.
 func TestNodeWarnsIfRegistryTimeIsInFuture(t *testing.T) {
 	t.Parallel()
 	var machine offsetClock

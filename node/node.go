@@ -81,8 +81,8 @@ type Node struct {
 // Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. The version
 // parameter is the software's version. ctx applies only to the Open call. The caller must close the node, even after Run.
 //
-// If the node is in a cluster, or Config.RequiresManualBootstrap is true, Open leaves the state and the Raft log to Run. Opening
-// them may involve a wait, and only Run can serve health probes in the meantime.
+// If the node is in a cluster, or Config.RequiresManualBootstrap is true, the state and the Raft log are opened later, by Run.
+// Opening them may involve a wait, and only Run can serve health probes in the meantime.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the directory or an address,
 // if the disk is nearly full, or if a certificate does not match its key.

@@ -152,8 +152,8 @@ func checkAgainstPolicy(c Config, p *registry.Policy) error {
 	return nil
 }
 
-// checkDevKey checks that a registry under Config.Dev is a test registry, and that its policy lists the accreditation
-// key on disk. It does not recreate a missing key, because the policy would not list the new one.
+// checkDevKey checks that a registry that runs with Config.Dev is a test registry. It also checks that the policy lists the
+// accreditation key that is on disk. It does not recreate a missing key, because the policy would not list the new one.
 func checkDevKey(c Config, p *registry.Policy) error {
 	if !p.Country.UserAssigned() {
 		return invalid("--dev is set, but the registry under %s belongs to country %s: "+

@@ -91,8 +91,8 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 	}
 }
 
-// If a node starts on another node's data and its settings also name a different policy, the error names the data's owner. An
-// error about the policy would hide the real mistake.
+// A node may be started on another node's data, with settings that also name a different policy. The error must then name the
+// node that owns the data. An error about the policy would hide the real mistake.
 func TestDataOwnershipIsCheckedBeforePolicy(t *testing.T) {
 	t.Parallel()
 	first := runNode(t, func(c *Config) { c.Name = "n1" })

@@ -13,7 +13,7 @@ import (
 
 // This file checks a new policy against the root zone. A policy lists a registry's accreditation keys, which approve
 // organisations, and its checkpoint keys, which sign the log. Resolvers trust only the keys that the root zone lists for a
-// country, so a policy with other keys would make them reject every response from this registry.
+// country. If the policy listed other keys, resolvers would reject every response from this registry.
 
 // policyRefresh is the timeout for refreshing the root zone before a policy is rejected.
 const policyRefresh = 5 * time.Second
@@ -74,8 +74,8 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 }
 
 // checkWithdrawn returns an error if the new policy p keeps an accreditation key that the root zone does not list. inForce is the
-// current policy, and c is the country's entry in the zone. The error must not advise adding the key again, because usually the
-// board has removed it, perhaps after a theft.
+// current policy, and c is the country's entry in the zone. The error must not advise adding the key to the zone again. Usually
+// the board has removed the key on purpose, perhaps because it was stolen.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {

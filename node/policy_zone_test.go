@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// If a policy lists checkpoint keys, all must be in the root zone, and one must be a current key of the log that is being
-// published. Each case gives that log's origin, the policy's keys, and the expected error, which is empty for success.
+// If a policy lists checkpoint keys, they must all be in the root zone. One of them must also be a current key of the published
+// log. Each case gives that log's origin, the policy's keys, and the expected error. An empty error means success.
 func TestPolicyMustListCheckpointKeyOfCurrentLog(t *testing.T) {
 	t.Parallel()
 	// Checkpoint keys in the root zone. Each begins with the origin of its log.

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// essentialSettings determine whether clients accept a leader's proofs. A difference between voters in one of these settings
-// causes a warning. A difference in any other setting may be intended, and causes only a note.
+// essentialSettings are the settings that determine whether clients accept a leader's proofs. If voters differ in one of these
+// settings, the result is a warning. A difference in any other setting may be intended, and causes only a note.
 var essentialSettings = []string{"checkpoint-key", "log-host", "witnesses", "zone-root"}
 
 // profile implements cluster.Config.Profile.

@@ -39,7 +39,7 @@ var oldDataName = regexp.MustCompile(`^old-data-[0-9]{8}T[0-9]{6}Z(\.deleting)?$
 
 // ResetData empties a stopped node, so that the node can join its registry or be restored. It moves the Raft log and the state
 // into a new subdirectory of Config.Data. It returns that subdirectory's path, or "" if the node had no data. Keys and other
-// files are left in place. A node that had data never bootstraps a registry again.
+// files are left in place. If the node had data before the reset, it will never bootstrap a registry again.
 //
 // If ResetData is interrupted, the directory is unusable until ResetData is called again. The error's kind is Unavailable if the
 // node is running.

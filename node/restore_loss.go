@@ -1,8 +1,8 @@
 package node
 
 // This file determines how many log entries were lost in a restore or a recovery. "dcann cluster status" shows the result. The
-// registry cannot know that number itself, but its witnesses still serve the last checkpoint that they cosigned for the previous
-// timeline's log.
+// registry cannot know that number itself, so it asks its witnesses. Each witness still serves the last checkpoint that it
+// cosigned on the previous timeline.
 
 import (
 	"cmp"
@@ -48,8 +48,9 @@ func (n *Node) restoreLoss(ctx context.Context, store *state.Store) *wire.Restor
 	return loss
 }
 
-// longestCosigned queries the witnesses for the log with this origin. It returns the largest checkpoint that a witness serves
-// with its own cosignature, and that witness's name. The size is 0 if no witness serves such a checkpoint.
+// longestCosigned queries the witnesses for the log with the given origin. A checkpoint counts only if the witness that serves it
+// has cosigned it. The function returns the largest such checkpoint, and the name of its witness. If there is none, the returned
+// checkpoint has size 0.
 func longestCosigned(ctx context.Context, witnesses []proof.Witness, transport http.RoundTripper,
 	origin string) (name string, longest proof.Checkpoint) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file lets a node verify its own registry as a resolver would. A resolver accepts a response only with a proof against a
-// checkpoint that a quorum of witnesses has cosigned. The keys to trust (a proof.Trust) come from the root zone, or else from the
-// operator's witnesses file.
+// This file lets a node verify its own registry as a resolver would. A resolver accepts a response only with a proof, and a
+// quorum of witnesses must have cosigned the proof's checkpoint. The trusted keys (a proof.Trust) come from the root zone, or
+// else from the operator's witnesses file.
 
 // selfCheck caches the results of the self-check. A failure becomes a warning in /readyz and in "dcann cluster status".
 type selfCheck struct {
@@ -135,8 +135,8 @@ func (n *Node) probeFromOutside(ctx context.Context) {
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
-		// If checkProof has failed, skip the probe. The probe would also fail, but with a vaguer reason. Its error would be
-		// reported until the next tick, even if the cause were fixed earlier.
+		// If checkProof has failed, skip the probe. The probe would also fail, but with a vaguer reason. The node would then keep
+		// reporting the probe's error until the next tick, even after the cause was fixed.
 		if provable {
 			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached witness responses
 			_, _, err = r.Inspect(ctx, n.Country())
@@ -177,8 +177,9 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	}
 }
 
-// lowClusterVersion returns a message if all members support a higher cluster version than the one in use, as after restoring an
-// older backup. Otherwise it returns "". It also returns "" unless o comes from a leader that has heard from all members.
+// lowClusterVersion returns a message if all members support a higher cluster version than the one in use. This can happen after
+// an older backup is restored. The overview must come from a leader that has heard from all members. In all other cases the
+// result is "".
 func lowClusterVersion(o wire.Overview) string {
 	supported := uint32(state.MaxClusterVersion)
 	for _, member := range o.Nodes {

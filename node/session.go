@@ -155,9 +155,9 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 		c.Zone = n.zone.followed
 	}
 
-	// A marker file shows that this registry has run before. If one exists, a node without data waits for another member instead
-	// of bootstrapping a second registry. While the node waits, it logs advice for the case that no member is left. A node with
-	// data does not need that advice, even if it was restored and is waiting for the others.
+	// A marker file shows that this registry has run before. If a marker file exists, a node without data waits for another
+	// member instead of bootstrapping a second registry. While the node waits, it logs what to do if no member is left. A node
+	// with data does not need that advice, even if it was restored and is waiting for the other members.
 	markers := n.existingMarkerFiles()
 	c.Founded = len(markers) > 0
 	log := n.log
@@ -336,9 +336,9 @@ func (n *Node) publicHandler() http.Handler {
 	})
 }
 
-// inSession returns a handler that passes each request to the handler that handlerFor returns for the current session. If there
-// is no session, the request waits up to openingWait for one, and then goes to noSession. The request goes to noSession at once
-// if the node is waiting for other nodes, because that wait can be long.
+// inSession returns a handler that calls handlerFor with the current session, and passes the request to the result. If there is
+// no session, the request waits up to openingWait for one, and then goes to noSession. The request goes to noSession at once if
+// the node is waiting for other nodes, because that wait can be long.
 func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {

@@ -26,8 +26,8 @@ func openIdleConnections(t *testing.T, address string, count int) {
 	}
 }
 
-// The followers elect a new leader while idle connections without a certificate ("strangers") fill their peer ports. They need
-// those ports to request each other's votes.
+// The followers elect a new leader while idle connections without a certificate ("strangers") fill their peer ports. The
+// followers need those ports to request each other's votes.
 func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 	t.Parallel()
 	nodes := runNodes(t, func(*Config) {}, func(n *Node) {

@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file connects the node to its witnesses. A witness is an outside server that cosigns a checkpoint if it extends the
-// earlier ones, so that the registry cannot show different logs to different clients. The list of witnesses (a proof.Trust) comes
-// from a file, from the root zone, or from both.
+// This file connects the node to its witnesses. A witness is an outside server that cosigns a checkpoint only if the checkpoint
+// extends the earlier ones. This keeps the registry from showing different logs to different clients. The list of witnesses (a
+// proof.Trust) comes from a file, from the root zone, or from both.
 
 // openSigners loads what the node needs to sign its log and get it cosigned: the checkpoint key, the list of
 // witnesses and the root zone. Each of them is optional.
@@ -104,8 +104,8 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 		return nil
 	}
 
-	// Before the first checkpoint is published, use an empty checkpoint, which no witness has cosigned. It needs an origin (the
-	// log's name) only to exclude the witnesses that the log's own operator runs.
+	// Before the first checkpoint is published, use an empty checkpoint, which no witness has cosigned. The empty checkpoint
+	// still needs an origin (the log's name), which is used to exclude witnesses run by the log's own operator.
 	c := proof.Checkpoint{Origin: n.config.logHost()}
 	if p := log.CurrentPublication(); p != nil {
 		c = p.Checkpoint

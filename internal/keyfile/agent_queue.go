@@ -71,9 +71,9 @@ func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byt
 	}
 }
 
-// admit adds a call to the queue, unless the calls ahead of it would take more than two fifths of its timeout. That leaves
-// another two fifths for the call's own signature, plus a margin. If the agent has stalled, calls are not rejected as busy: they
-// are admitted, and then time out.
+// admit adds a call to the queue, unless the call would have to wait for more than two fifths of timeout. This limit leaves
+// another two fifths for the signature itself, and one fifth as a margin. If the agent has stalled, calls are not rejected as
+// busy: they are admitted, and then time out.
 func (q *agentQueue) admit(timeout time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

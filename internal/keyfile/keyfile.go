@@ -39,8 +39,8 @@ var ErrEncrypted = errors.New("the key is encrypted with a passphrase")
 
 const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 
-// Parse parses an unencrypted key file. For an encrypted file it returns ErrEncrypted. If that file stores the public key in the
-// clear, Parse also sets Key.Public.
+// Parse parses an unencrypted key file. For an encrypted file it returns ErrEncrypted. If an encrypted file stores the public key
+// in the clear, Parse still sets Key.Public.
 func Parse(content []byte) (Key, error) {
 	if isAge(content) {
 		return Key{}, ErrEncrypted

@@ -14,8 +14,8 @@ func othersHaveAccess(info fs.FileInfo) bool {
 	return tooOpen(info.Mode(), ok && stat.Uid == 0 && os.Geteuid() != 0)
 }
 
-// tooOpen reports whether a key file's mode is too permissive. Like PostgreSQL, it allows group read access if root provided the
-// file for another user, because Kubernetes has no other way to hand a secret to a non-root process.
+// tooOpen reports whether a key file's mode is too permissive. Like PostgreSQL, it allows group read access if root owns the file
+// and the process is not root. Kubernetes has no other way to hand a secret to a non-root process.
 func tooOpen(mode fs.FileMode, providedByRoot bool) bool {
 	if providedByRoot {
 		return mode&0o037 != 0

@@ -43,16 +43,16 @@ type Keyring struct {
 
 func New(env Env) *Keyring { return &Keyring{env: env} }
 
-// Signer is a private key and the name of its file. Pass it on instead of reading the file again, because the
-// file may be a pipe.
+// Signer is a private key and the name of its file. Reuse the Signer instead of reading the file again: the file may be a pipe,
+// which can be read only once.
 type Signer struct {
 	jws.PrivateKey
 	File     string
 	InWallet bool // the file is in the wallet directory
 }
 
-// Key reads the private key that a flag names. The flag's value is the path of a key file or, if there is no such file, the name
-// of a key in the wallet directory. Its errors are usage errors.
+// Key reads the private key that a flag names. The flag's value is the path of a key file. If there is no such file, the value is
+// the name of a key in the wallet directory. All errors are usage errors.
 func (ring *Keyring) Key(nameOrPath string) (Signer, error) {
 	file, inWallet := ring.KeyPath(nameOrPath)
 	key, err := ring.ReadPrivateKey(file)

@@ -125,8 +125,8 @@ func parseHop(s string) (netip.Addr, bool) {
 	return netip.Addr{}, false
 }
 
-// forItself reports whether a local program sent r on its own behalf, and not as a proxy or as a browser running a web page. r
-// must come from a loopback address.
+// forItself reports whether a local program sent r on its own behalf. It returns false if the sender is a proxy, or a browser
+// that runs a web page. The request must come from a loopback address.
 func forItself(r *http.Request) bool { return !IsFromWebPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.

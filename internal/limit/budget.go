@@ -16,8 +16,8 @@ const UnlimitedTotal = math.MaxInt64 / 2
 // ResourceBudget limits how much of one resource the requests in progress may hold (see "Budgets" in docs/reference/limits.md).
 //
 // One address may hold up to Share, but never more than a quarter of what is free. An IPv6 /48 may hold wire.SiteShares times
-// Share, but never more than half of what is free. Each further client therefore gets less. A few clients cannot take everything,
-// and a new client still finds room.
+// Share, but never more than half of what is free. These limits shrink as the budget fills up, so a few clients cannot take
+// everything, and a new client still finds room.
 //
 // Set the exported fields before the first use. A ResourceBudget is safe for concurrent use.
 type ResourceBudget struct {

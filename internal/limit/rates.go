@@ -182,7 +182,7 @@ func (b *TokenBuckets[K]) refill(e bucket, now time.Time) bucket {
 }
 
 // forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most tokens. An
-// address that is over its limit has the fewest tokens, so it is evicted last, however many other addresses appear.
+// address that is over its limit has the fewest tokens. Even a flood of other addresses therefore evicts that address last.
 func (b *TokenBuckets[K]) forget(s *bucketShard[K], now time.Time) {
 	var victim K
 	most := -b.burst - 1

@@ -1,6 +1,5 @@
-// Package listretry decides whether to retry a failed item of a list. During an outage, all items on one server share a single
-// retry window. The retries let a list survive a short outage. Because the window is shared, a dead server delays the list only
-// once.
+// Package listretry decides whether to retry a failed item of a list, so that processing the list survives a short outage. During
+// an outage, all items on one server share a single retry window. A dead server therefore causes one delay, and not one per item.
 package listretry
 
 import (
@@ -12,8 +11,8 @@ import (
 // An outage is forgotten when there has been no failure for the length of the retry window plus forgetAfter.
 const forgetAfter = time.Minute
 
-// UnknownWait is a special wait argument for OutageTracker.Failed. It means that a resolver may keep returning a cached failure, and
-// has not said for how long.
+// UnknownWait is a special value for the retryAfter argument of OutageTracker.Failed. It means that a resolver may keep returning
+// a cached failure, and has not said for how long.
 const UnknownWait time.Duration = -1
 
 // OutageTracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
@@ -74,8 +73,8 @@ func (w *OutageTracker) AbandonedServers() (servers []string) {
 
 // allows reports whether an outage's retry window has time for another attempt.
 //
-// The last attempt may come after the window has ended, because resolvers cache failures. A resolver does so for up to a quarter
-// of the outage's duration, in whole seconds. Only a late attempt can then show whether the server recovered within the window.
+// The last attempt may come after the window has ended. A resolver caches a failure for up to a quarter of the outage's duration,
+// in whole seconds. If the server recovers near the end of the window, only a late attempt sees the recovery.
 func (w *OutageTracker) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second

@@ -85,8 +85,8 @@ func qualityOf(value string) float64 {
 
 // specificity ranks how closely w matches a media type, from 0 (no match) to 4 (exact match).
 //
-// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank, unless its
-// quality is 0. In that case it excludes only the variant with those parameters, so it does not match the plain type.
+// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. The exception
+// is such an element with quality 0. It rejects only the variant with those parameters, and does not match the plain type.
 func (w *acceptElement) specificity(mediaType string) int {
 	major, _, _ := strings.Cut(mediaType, "/")
 	switch {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file builds the headers that tell a client how fresh a response is. A node answers from its own replica, and a
-// resolver from proofs that it has fetched and cached, so both may be behind the leader.
+// This file builds the headers that tell a client how fresh a response is. A node answers from its own replica. A resolver
+// answers from proofs that it has fetched and cached. Both may therefore be behind the leader.
 
 // AsOf holds the freshness headers of a response. The values are preformatted and shared between requests, so that a cached
 // read allocates nothing.
@@ -45,8 +45,8 @@ func (at AsOf) SetHeaders(h http.Header) {
 	}
 }
 
-// proved returns the given headers plus the headers that describe a resolver's proof: the proof's age, and whether the response
-// is stale or incomplete. On a node, p is nil and nothing is added.
+// proved adds the headers that describe a resolver's proof to the "at" argument, and returns the result. These headers give the
+// proof's age, and say whether the response is stale or incomplete. On a node, p is nil and nothing is added.
 func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 	if p == nil {
 		return at

@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file reads request bodies, with limits on their media type, size and speed. A request reserves the bytes of its body with
-// a limit.Reservation in the memory budget. That budget limits how much memory all requests in flight may hold together.
+// This file reads request bodies, with limits on their media type, size and speed. The memory budget limits how much memory all
+// requests in flight may hold together. Each request uses a limit.Reservation to reserve memory for its body from that budget.
 
 // CheckContentType returns a 415 error if the request body's media type is not one of expected, or if the body has a content
 // coding. Browsers let any web page send text/plain and forms without a preflight request, so such a body must never cause a
@@ -48,7 +48,8 @@ func unsupported(detail, header, value string) error {
 // timedBody reads a request body, and times out if the sender is too slow.
 //
 // The sender has a time allowance of maxSilence. Waiting for the sender uses up the allowance, and each byte received adds
-// 1/wire.BodyRate seconds to it. So both a silent and a slow sender run out of time. Time between reads does not count.
+// 1/wire.BodyRate seconds to it. A sender therefore runs out of time if it stalls, or if it sends more slowly than wire.BodyRate.
+// Time between reads does not count.
 type timedBody struct {
 	body        io.Reader
 	control     *http.ResponseController
@@ -102,8 +103,8 @@ func (b *timedBody) Read(p []byte) (int, error) {
 }
 
 // ReadBody reads a whole body of up to maxBytes. It rejects a longer body without reading the rest, because 413 takes precedence
-// over errors in the content. The memory argument is a reservation that grows as bytes arrive. It may be nil if the body fits in
-// RequestBytes, which every request reserves anyway.
+// over errors in the content. The memory argument is a reservation that grows as bytes arrive. Every request reserves
+// RequestBytes anyway, so pass nil if the body fits in that amount.
 //
 // The error's kind is TooLarge or Invalid, unless the memory budget is exhausted.
 func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {

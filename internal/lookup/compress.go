@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/internal/limit"
 )
 
-// Long responses are compressed if the client accepts that (RFC 9110, section 12.5.3): batches, bundles, histories,
-// organisations, past events, and openapi.yaml. All of these are public. Never compress a response that contains both a secret
-// and attacker-controlled text: its length would leak the secret (the BREACH attack).
+// Long responses are compressed if the client accepts compression (RFC 9110, section 12.5.3). This applies to batches, bundles,
+// histories, organisations, past events, and openapi.yaml. All of these are public. Never compress a response that contains both
+// a secret and attacker-controlled text: the compressed length would leak the secret (the BREACH attack).
 const (
 	MinCompressBytes = 1 << 10 // a response whose first write is shorter is not compressed
 	CompressorBytes  = 1 << 20 // about how much memory a compressor takes

@@ -9,7 +9,7 @@ import (
 // This file lets other packages, such as the explorer, add routes to a Server.
 
 // Handle adds a GET and HEAD route, with the same limits and metrics as other routes. A path that ends in "*" matches by prefix.
-// If handle returns an error, it is sent as a problem document. Call Handle before the first request.
+// An error from the handler is sent as a problem document. Call Handle before the first request.
 func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Request) error) {
 	s.customRoute(path, handle)
 }

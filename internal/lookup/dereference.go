@@ -59,8 +59,8 @@ func dereferenced(content []byte, v *view.Record, now registry.Millis) []byte {
 	return append(appendDocumentMetadata(body, v, now), '}')
 }
 
-// appendPart writes the key or the service that fragment names. It returns nil if there is none. If onlyService is not empty,
-// no other service may match. context is the JSON-LD context, or empty.
+// appendPart writes the key or the service that fragment names. It returns nil if there is none. If onlyService is not empty, no
+// other service may match. The context argument is the JSON-LD context, and may be empty.
 func appendPart(dst []byte, v *view.Record, context, onlyService, fragment string) []byte {
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {
@@ -143,7 +143,7 @@ func hasSchemeOrAuthority(u *url.URL) bool {
 
 // isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded path must have no
 // dot segments, backslashes or control characters. Some servers truncate a decoded path at a parameter, a query, a fragment or a
-// space. isBelow therefore also rejects a segment that would become "." or ".." if it were truncated there.
+// space. isBelow therefore also rejects a segment that such a truncation would turn into "." or "..".
 func isBelow(base, path string) bool {
 	if !strings.HasPrefix(path, base) {
 		return false

@@ -125,8 +125,8 @@ func TestNestedPercentEncodingDecodesInLinearTime(t *testing.T) {
 	}
 }
 
-// FuzzLocate checks that every accepted reference resolves to a URL below the endpoint, even on a server that decodes it again,
-// resolves dot segments, or treats backslashes as slashes.
+// FuzzLocate checks that every accepted reference resolves to a URL below the endpoint. This must hold even if a server decodes
+// the URL again, resolves dot segments, or treats backslashes as slashes.
 func FuzzLocate(f *testing.F) {
 	for _, s := range []string{"a", "../x", "%2e%2e/x", "//h", "https://h/", `..\`, "%252e%252e%252f", "?q#f", "..;/", "%2e%2e%23"} {
 		f.Add(s, "")

@@ -40,11 +40,12 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 // stolen keys, even in an earlier version. Libraries such as did-jwt accept any listed key, and a thief can name any version in a
 // JWT's issuer.
 //
-// ring is the organisation's key history: the keys from all operations that were not undone. A key is kept if it is in ring and
-// is not flagged as stolen.
+// The ring argument is the organisation's key history: the keys from all operations that were not undone. A key is kept if it is
+// in the history and is not flagged as stolen.
 //
-// ring is nil if the organisation never had a key of its own, or if a resolver read the record from an earlier release's cache.
-// Without ring, stolen keys cannot be identified. The function then drops all retired keys, and all keys of an undone version.
+// The history is nil if the organisation never had a key of its own, or if a resolver read the record from an earlier release's
+// cache. Without the history, stolen keys cannot be identified. The function then drops all retired keys, and all keys of an
+// undone version.
 func KeysExcludingStolen(v *view.Record, ring registry.Keyring) []registry.Key {
 	return slices.DeleteFunc(slices.Clone(v.Keys), func(k registry.Key) bool {
 		if ring == nil {

@@ -30,8 +30,8 @@ func InvalidRequestf(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// httpError is an error with an HTTP status that no registry.Kind maps to, such as 405 or 415. If header is not empty, the
-// response sets that header to value, to tell the client what the server accepts.
+// httpError is an error with an HTTP status that no registry.Kind maps to, such as 405 or 415. The optional fields "header" and
+// "value" define a response header that tells the client what the server accepts.
 type httpError struct {
 	problem wire.Problem
 	header  string
@@ -93,8 +93,8 @@ type errorResponse struct {
 	contentType string
 	body        []byte
 	retryAfter  int64
-	// retryStream, if set, is sent with status 200 instead of body. It is an empty event stream that says when to retry. A
-	// browser's EventSource needs it, because it would never reconnect after an error status.
+	// retryStream, if set, replaces the body and is sent with status 200. It is an empty event stream that says when to retry.
+	// The status must be 200 because a browser's EventSource never reconnects after an error status.
 	retryStream []byte
 }
 
@@ -209,8 +209,8 @@ func (s *Resources) problem(err error) wire.Problem {
 }
 
 // logFailure logs a server error. It always logs a 500. It logs a 502 or 503 only if LogUnanswered is set. Without that option,
-// package requestlog logs the request, but omits the error's text. In both cases, lines for 502 and 503 are rate-limited. A
-// failed readiness probe is logged at most once a minute.
+// package requestlog logs the request, but omits the error's text. With or without the option, lines for 502 and 503 are
+// rate-limited. A failed readiness probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {

@@ -37,8 +37,8 @@ func appendWithContext(dst []byte, context string, object any) []byte {
 	return dst
 }
 
-// The remaining functions write JSON without reflection, for speed, because a batch renders a record for each line. A record
-// takes 0.4 µs this way, and 3.5 µs with the encoder. The tests compare both outputs.
+// The remaining functions write JSON without reflection. Speed matters here, because a batch renders a record for each line. A
+// record takes 0.4 µs with these functions, and 3.5 µs with the JSON encoder. The tests compare both outputs.
 
 // AppendString appends s as a JSON string. Like package wire's encoder, it escapes only what must be escaped.
 func AppendString[T ~string](dst []byte, s T) []byte {
@@ -90,8 +90,8 @@ func appendStrings[T ~string](dst []byte, list []T) []byte {
 	return append(dst, ']')
 }
 
-// oneLine replaces line breaks in signed JSON with spaces, because they would split a batch's line. No value changes, since a
-// JSON string cannot contain an unescaped line break.
+// oneLine replaces line breaks in signed JSON with spaces, so that the JSON fits on one line of a batch. This changes no JSON
+// value, since a JSON string cannot contain an unescaped line break.
 func oneLine(raw []byte) []byte {
 	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
 		return raw

@@ -111,8 +111,8 @@ type jwk struct {
 // jwkOf converts a key to a JWK. The JWK's "kid" is the key's DID URL, as in the header of a JWS that the key has signed.
 //
 // Ed25519 keys omit "alg", because no value works everywhere. PyJWT skips a key whose "alg" is "Ed25519". The jose library would
-// skip one with "EdDSA", since our JWS headers say "Ed25519" (RFC 9864). The drawback is that some libraries ignore a key without
-// "alg".
+// skip a key whose "alg" is "EdDSA", since our JWS headers say "Ed25519" (RFC 9864). The drawback of omitting "alg" is that some
+// other libraries then ignore the key.
 func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	x, y, err := coordinates(key.Key)
 	if err != nil {
@@ -128,7 +128,7 @@ func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil
 }
 
-// coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. It avoids jws.ParseMultikey, whose
+// coordinates decodes a key into the JWK members "x" and "y". For Ed25519, y is nil. The function avoids jws.ParseMultikey, whose
 // validation takes longer than all the rest of a lookup. The key was already validated when its operation was accepted.
 func coordinates(key jws.Multikey) (x, y []byte, err error) {
 	// A Multikey is "z", followed by the base58 of a two-byte codec and the public key.

@@ -60,8 +60,8 @@ func (l *Limits) request(from limit.Source, n float64) error {
 	return nil
 }
 
-// ChargeExtraRequests charges extra requests against the client's rate limit, for the work that an accepted request caused. It
-// calls Refund with a negative number, because Take could fail and Refund cannot.
+// ChargeExtraRequests charges a client's rate limit for extra work that an accepted request has caused. The work counts as the
+// given number of requests. The method calls Refund with a negative number, because Take could fail and Refund cannot.
 func (l *Limits) ChargeExtraRequests(client limit.Source, count int) {
 	l.Requests.Refund(client, -float64(count), time.Now())
 }

@@ -86,8 +86,8 @@ func (p *ThrottledPage) NextRenderStepSize() int {
 	return min(p.Left, EntriesPerRenderStep)
 }
 
-// FinishRenderStep completes a step that rendered this many entries. It fails if the memory budget is exhausted, or if ctx is done
-// because the client has disconnected.
+// FinishRenderStep completes a step that rendered the given number of entries. It fails if the memory budget is exhausted, or if
+// ctx is done because the client has disconnected.
 func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entries int) error {
 	p.Left -= entries
 	p.pauseAfterStep()

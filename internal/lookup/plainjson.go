@@ -1,8 +1,8 @@
 package lookup
 
 // This file supports the routes that end in .json. They return the content of the NDJSON routes as a single JSON value, because a
-// client generated from openapi.yaml cannot parse NDJSON. A parameter or a media type could not select this format, because
-// client generators derive only one result type per route.
+// client generated from openapi.yaml cannot parse NDJSON. Client generators derive only one result type per route, so this format
+// needs separate routes, and not just a parameter or a media type.
 
 import (
 	"bytes"

@@ -11,7 +11,7 @@ import (
 // This file renders a record as the JSON of GET /v1/records/{did}, with the append functions of json.go.
 //
 // A passport's record has strands. A strand points to a part of the person's data, in a vault that a provider runs. The signed
-// record has only each strand's digest. The strand itself, with its salt, is called its disclosure (as in SD-JWT).
+// record has only each strand's digest. A strand together with its salt is called a disclosure (as in SD-JWT).
 
 // audience is the intended reader of a rendered record.
 type audience int
@@ -22,9 +22,9 @@ const (
 	holder
 )
 
-// showsFinalAt reports whether to render finalAt, that is, whether the last change can still be undone according to v. A resolver
-// keeps rendering finalAt until it has a proof with a later date. The resolver cannot rely on its clock, because the change may
-// have been undone since the last proof.
+// showsFinalAt reports whether to render "finalAt", which says that the last change can still be undone. A resolver keeps
+// rendering "finalAt" until it has a proof that is dated after v.FinalAt. The resolver cannot rely on its clock, because the
+// change may have been undone since the last proof.
 func showsFinalAt(v *view.Record, now registry.Millis) bool {
 	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
 }

@@ -4,8 +4,8 @@ import (
 	"sync"
 )
 
-// renderBuffer is large enough for a typical lookup response. For a longer one, append allocates a new buffer. The buffers are
-// pooled, because a node's slowest lookups are those that garbage collection delays.
+// renderBuffer is large enough for a typical lookup response. For a longer response, the built-in append allocates a new buffer.
+// The buffers are pooled to reduce garbage collection, which causes a node's slowest lookups.
 type renderBuffer [4 << 10]byte
 
 var renderBuffers = sync.Pool{New: func() any { return new(renderBuffer) }}

@@ -76,7 +76,7 @@ func (s *resolveHandlers) postIdentifier(c *echo.Context) error {
 // identifierMissing serves /1.0/identifiers without a DID. It responds with the specification's INVALID_DID error.
 func (s *resolveHandlers) identifierMissing(c *echo.Context) error { return s.resolve(c, "", nil) }
 
-// identifierText returns the rest of the path after the prefix, decoded once. It is a DID, or a whole DID URL
+// identifierText returns the part of the path after wire.PathIdentifiers, decoded once. The result is a DID, or a whole DID URL
 // that was encoded to fit into a path.
 func identifierText(r *http.Request) string { return r.URL.Path[len(wire.PathIdentifiers):] }
 

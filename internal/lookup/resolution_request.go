@@ -45,15 +45,15 @@ func (r *resolution) isBare() bool {
 	return r.as != asResolution && r.as != asDereferenced && !r.redirects()
 }
 
-// redirects reports whether the response is a 303 redirect to a service's URL. That is the case if the request names a service,
-// unless it asks for a DID document media type.
+// redirects reports whether the response is a 303 redirect to a service's URL. A request gets a redirect if it names a service
+// and does not ask for a DID document media type.
 func (r *resolution) redirects() bool {
 	return r.service != "" && r.as != asDID && r.as != asDIDJSON && r.as != asDIDLD
 }
 
 // dereferences reports whether the request dereferences a DID URL, as opposed to resolving a DID. The specification defines
 // different results and errors for the two operations. If the client negotiated a resolution result or a dereferencing result,
-// that choice determines the operation. Otherwise the form of the identifier does.
+// that choice determines the operation. Otherwise the request dereferences if its identifier is a DID URL.
 func (r *resolution) dereferences() bool {
 	return r.as == asDereferenced || r.as != asResolution && r.isDIDURL()
 }
@@ -312,8 +312,8 @@ func (r *resolution) parseVersion(o url.Values) *resolutionError {
 	return nil
 }
 
-// parseAccept chooses the representation. It fails if the client accepts none. It never fails for a request that names a service,
-// because the Accept header then describes what the client expects from that service.
+// parseAccept chooses the representation, and fails if the client accepts none of those offered. It never fails for a request
+// that names a service, because the Accept header then describes what the client expects from that service.
 func (r *resolution) parseAccept(accept []string) *resolutionError {
 	offers := []representation{asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced}
 	if r.isDIDURL() {

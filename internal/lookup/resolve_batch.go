@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// POST /v1/resolve splits a batch into chunks. Several goroutines render the chunks, because each may wait for the disk, and
-// the handler writes them in order. Only a few finished chunks are buffered, so that a slow client costs little memory.
+// POST /v1/resolve splits a batch into chunks. Several goroutines render the chunks, because rendering may wait for the disk. The
+// handler writes the chunks in order. Only a few finished chunks are buffered, so that a slow client costs little memory.
 const (
 	chunkSize  = 32       // identifiers per chunk
 	ChunkBytes = 64 << 10 // a chunk's output is written once it reaches this size
@@ -147,8 +147,8 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	})
 }
 
-// ParseIdentifiers parses a JSON array of at most wire.MaxResolve strings. DIDs need no escapes, so it tries a fast scan first,
-// and falls back to the strict parser for anything else. The error's kind is Invalid or TooLarge.
+// ParseIdentifiers parses a JSON array of at most wire.MaxResolve strings. It first tries a fast scan that does not handle
+// escapes, since DIDs need none. If that scan fails, it uses the strict parser. The error's kind is Invalid or TooLarge.
 func ParseIdentifiers(body []byte) ([]string, error) {
 	ids, ok := scanStrings(string(body))
 	if !ok {
@@ -164,8 +164,9 @@ func ParseIdentifiers(body []byte) ([]string, error) {
 	return ids, nil
 }
 
-// scanStrings splits a text like ["a","b"] without unescaping. It returns false if the text is anything else,
-// or is empty, or has a string with an escape or a comma. The strings share the memory of text.
+// scanStrings splits a JSON array of strings, such as ["a","b"], without unescaping them. It returns false if the input is not
+// such an array, if the array is empty, or if a string contains an escape or a comma. The returned strings share memory with the
+// input.
 func scanStrings(text string) (list []string, ok bool) {
 	const space = " \t\r\n"
 	elements, opened := strings.CutPrefix(strings.Trim(text, space), "[")

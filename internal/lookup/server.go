@@ -36,8 +36,8 @@ type Options struct {
 	// Staleness returns the age of the server's data, for /readyz. It may be nil.
 	Staleness func() (age time.Duration, known bool)
 
-	// RetryStream, if not nil, can replace a problem document with an event stream that is sent with status 200. It returns nil
-	// to keep the problem document.
+	// RetryStream, if not nil, can replace a problem document with an event stream that is sent with status 200. If the callback
+	// returns nil, the problem document is sent.
 	RetryStream func(*http.Request, wire.Problem) []byte
 
 	// LogUnanswered makes the server log a 502 or 503 with its error. A resolver must not set it, because a resolver's errors

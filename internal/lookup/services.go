@@ -63,8 +63,8 @@ func findService(v *view.Record, fragment string) (found service, ok bool) {
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
-// MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if it is complete. If there are
-// several reasons, "a proof could not be fetched" outranks "the provider is in another country".
+// MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if the document is complete. If
+// there are several reasons, "a proof could not be fetched" outranks "the provider is in another country".
 func MissingServiceReason(v *view.Record) (reason registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""
@@ -81,7 +81,7 @@ func MissingServiceReason(v *view.Record) (reason registry.Withheld) {
 	return reason
 }
 
-// missingPart returns the error for a service or a fragment that the document lacks. It is "not found" only if this server
+// missingPart returns the error for a service or a fragment that the document lacks. The error is "not found" only if this server
 // knows that the service does not exist.
 func missingPart(v *view.Record, fragment, detail string) error {
 	for i := range v.Strands {

@@ -58,7 +58,7 @@ type Query struct {
 	// KeysOnly is set if the response contains no strands, and so must not depend on the records of the strands' providers.
 	KeysOnly bool
 
-	// ForDocument is set if the view is for a DID document, which must not list stolen keys. To identify those, a node may have
-	// to read an organisation's whole history.
+	// ForDocument is set if the view is for a DID document, which must not list stolen keys. To identify stolen keys, a node may
+	// have to read an organisation's whole history.
 	ForDocument bool
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// termsPage documents the JSON-LD terms of wire.Namespace. Each heading has its term as its HTML id, so that a term's IRI
+// termsPage documents the JSON-LD terms of wire.Namespace. The HTML "id" of each heading is the term itself, so that a term's IRI
 // leads to its definition.
 //
 //go:embed ns.html

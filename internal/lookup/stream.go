@@ -116,8 +116,8 @@ func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Du
 	return time.Since(began), err
 }
 
-// WithoutDeadline clears the write deadline while it calls work, because nothing is written during that time. HTTP/2 resets a
-// stream when its deadline expires, even if nothing is being written.
+// WithoutDeadline calls the given function with the write deadline cleared. Nothing is written during the call, but HTTP/2 would
+// still reset the stream if the deadline expired.
 func (s *Stream) WithoutDeadline(work func()) {
 	_ = s.control.SetWriteDeadline(time.Time{})
 	defer s.renewDeadline()

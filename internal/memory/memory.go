@@ -1,6 +1,6 @@
-// Package memory derives the Go runtime's memory limit from the process's cgroup limit. A container runtime sets that limit, or
-// systemd does with MemoryMax or MemoryHigh. By default, the Go runtime ignores the cgroup limit and lets the heap grow to twice
-// its live size. The kernel may then kill or throttle a process whose live data would have fitted.
+// Package memory derives the Go runtime's memory limit from the process's cgroup limit. The cgroup limit comes from a container
+// runtime, or from systemd's MemoryMax or MemoryHigh. By default, the Go runtime ignores the cgroup limit and lets the heap grow
+// to twice its live size. The kernel may then kill or throttle a process whose live data would have fitted.
 package memory
 
 import (
@@ -39,8 +39,8 @@ func killLimit() (int64, error) {
 	return int64(limit), nil
 }
 
-// reserve is the part of a cgroup's limit that the runtime does not get. It covers what the kernel charges to the cgroup besides
-// the runtime's memory: the program's code, socket buffers, and file pages that are being read or written.
+// reserve is the part of a cgroup's limit that the Go runtime does not get. The kernel also charges other memory to the cgroup:
+// the program's code, socket buffers, and file pages that are being read or written. The reserve covers that memory.
 const reserve = 96 << 20
 
 // GoMemoryLimitFor returns the runtime's share of a cgroup's limit: between three quarters and nine tenths.

@@ -11,7 +11,7 @@ import (
 )
 
 // This file chooses among a host name's IP addresses. A net.Dialer tries them one after another, so a single machine that is
-// switched off would use up every request's timeout. Here the attempts overlap, as in RFC 8305.
+// switched off would use up every request's timeout. DialAny instead overlaps the attempts, as in RFC 8305.
 
 const (
 	attemptDelay = 250 * time.Millisecond // how long to wait for one address before also dialling the next

@@ -19,7 +19,7 @@ const (
 	// avoidFor is how long new connections prefer a host's other addresses after one address fails.
 	avoidFor = time.Minute
 
-	// reconnectAfter is how old a connection pool must be before a repeated failure of the same address replaces it. Without this
+	// reconnectAfter is the minimum age at which a connection pool is replaced if the same address fails again. Without this
 	// delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
@@ -125,8 +125,8 @@ func IsSuccessfulAPIResponse(response *http.Response) bool {
 	return response.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// ResetPoolAfterWrongServer records that a response came from an unintended server, such as one at a host name's former address.
-// With a failover transport, later requests resolve the name again, and prefer its other addresses.
+// ResetPoolAfterWrongServer records that a response came from the wrong server, for example from a host's former IP address. With
+// a failover transport, later requests resolve the host name again, and prefer the host's other addresses.
 func ResetPoolAfterWrongServer(response *http.Response) {
 	if r := response.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()

@@ -9,8 +9,8 @@ import (
 )
 
 // This file sends the hedges (extra copies) of a stalled request over different connections. Hedges use a spare pool, so the
-// host's regular connections are left alone as long as they work. The spare pool replaces the regular one only if a hedge
-// succeeds while no request in the regular pool does.
+// host's regular connections are left alone as long as they work. The spare pool replaces the regular pool only if a hedge
+// succeeds, and no request in the regular pool has succeeded in the meantime.
 
 type hedgesKey struct{}
 

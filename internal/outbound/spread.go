@@ -12,9 +12,9 @@ import (
 	"time"
 )
 
-// This file spreads the requests to a distant host over several HTTP/2 connections, whereas an http.Transport uses only one. On a
-// lossy link, one TCP connection carries only about 1.22 × MSS / (RTT × √loss), whatever the bandwidth: 83 KB/s at 300 ms and
-// 0.5% loss. Each lost packet also delays all responses on its connection by a round trip.
+// This file spreads the requests to a distant host over several HTTP/2 connections. A plain http.Transport uses only one
+// connection. On a lossy link, one TCP connection carries only about 1.22 × MSS / (RTT × √loss), whatever the bandwidth: 83 KB/s
+// at 300 ms and 0.5% loss. Each lost packet also delays all responses on its connection by a round trip.
 //
 // A lane is one connection to a host. Each lane has its own http.Transport, which closes the connection when it is idle.
 
@@ -28,8 +28,8 @@ const (
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// smallLanes is how many lanes are reserved for small requests. They follow the first lane. Small requests thus keep their
-	// connections, and need no new handshake on a link that bulk requests have saturated.
+	// smallLanes is how many lanes after the first lane are reserved for small requests. The reservation lets small requests keep
+	// their connections. They then need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.

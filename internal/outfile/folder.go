@@ -20,13 +20,13 @@ func (e FileNameError) Unwrap() error { return e.error }
 type DownloadDir struct {
 	*os.Root
 
-	// naming makes the check for an existing file and the rename one atomic step. One lock covers all names, because a file
-	// system may treat two different names as equal.
+	// The "naming" mutex turns two steps into one atomic step: checking for an existing file, and renaming. One lock covers all
+	// names, because a file system may treat two different names as equal.
 	naming sync.Mutex
 }
 
-// Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. If a power
-// failure loses a new file, the user can repeat the download, because the command detects which files differ.
+// Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. A power
+// failure may therefore lose a new file. The user can then run the download command again, which detects the files that differ.
 func (f *DownloadDir) Save(name string, content io.Reader, ifExists IfExists) error {
 	temporary := beside(name)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -1,5 +1,6 @@
-// Package outfile writes the output files of commands: copies, backups, exports and downloads. Each is written to a temporary
-// file beside its target, synced and checked, and only then renamed. So an unchecked file never replaces a good one.
+// Package outfile writes the output files of commands: copies, backups, exports and downloads. The output goes to a temporary
+// file beside its target. That file is renamed only after it has been synced and checked, so an unchecked file never replaces a
+// good one.
 //
 // The caller knows the format, and supplies the check. This package never inspects the content.
 package outfile
@@ -83,8 +84,8 @@ func (d *PendingFile) Discard() {
 	hostfs.Remove(d.file.Name())
 }
 
-// Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth or SetAside, it returns the timestamped
-// name that the new or the old file got.
+// Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth, Commit returns the timestamped name of
+// the new file. With SetAside, it returns the timestamped name of the old file.
 func (d *PendingFile) Commit(check Check) (timestampedName string, _ error) {
 	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()

@@ -1,5 +1,5 @@
-// Package pebbledisk lets a Pebble store survive a full or failing disk. It wraps Pebble's file system, and tracks its errors.
-// The state stores of nodes and auditors both use it. Start reading at retry.go.
+// Package pebbledisk lets a Pebble store survive a full or failing disk. It wraps Pebble's file system, and tracks file system
+// errors. Nodes and auditors both use the package for their state. Start reading at retry.go.
 package pebbledisk
 
 import (
@@ -108,8 +108,8 @@ func (d *Disk) recordDamage(err error) {
 	}
 }
 
-// succeeded clears the error, unless an operation still waits for space. It is called after each flush that
-// succeeds, and after an operation that had to wait for space.
+// succeeded clears the error, unless an operation is still waiting for space. It is called after each successful flush, and after
+// an operation that had to wait for space.
 func (d *Disk) succeeded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -1,8 +1,8 @@
 package pebbledisk
 
 // This file detects that the disk has recovered from an error. A successful flush clears the error, but there may never be
-// another flush, because a node rejects writes while its disk is failing. If the error came from a compaction or from reading
-// table statistics, Pebble retries that work without a flush, so only a probe can clear the error.
+// another flush, because a node rejects writes while its disk is failing. The error may also come from a compaction or from
+// reading table statistics. Pebble retries such work without a flush, so only a probe can clear the error.
 
 import (
 	"errors"

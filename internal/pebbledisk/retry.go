@@ -9,12 +9,12 @@ import (
 
 // retryFS wraps Pebble's file system so that the store survives a full disk.
 //
-// By itself, Pebble retries a failed flush in a tight loop, and exits the process if it cannot write its manifest.
-// retryFS instead blocks an operation that fails with ENOSPC, and retries it until there is space. It returns any
-// other error after a delay, which slows down Pebble's own retries. Reads are not affected.
+// By itself, Pebble retries a failed flush in a tight loop, and exits the process if it cannot write its manifest. retryFS
+// instead blocks an operation that fails with ENOSPC, and retries the operation until there is space. Any other error is returned
+// after a delay, which slows down Pebble's own retries. Reads are not affected.
 //
-// This applies only to files in the store's directory. Any other file belongs to a copy (pebble.DB.Checkpoint), whose
-// caller must get the error immediately.
+// retryFS does all this only for files in the store's directory. Any other file is written by pebble.DB.Checkpoint, whose caller
+// must get the error immediately.
 type retryFS struct {
 	vfs.FS
 	disk *Disk

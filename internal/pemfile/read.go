@@ -42,8 +42,8 @@ func readCapped(f *os.File) ([]byte, error) {
 	return input.CertificatesToPEM(b.Bytes(), f.Name())
 }
 
-// readKey reads a private key, and rejects a world-accessible file. It checks the mode of the opened file, because the path may
-// refer to a different file by the time of the check.
+// readKey reads a private key, and rejects a world-accessible file. It checks the mode of the open file and not of the path,
+// because the path may refer to a different file by the time of the check.
 func readKey(path string) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {

@@ -14,12 +14,12 @@ const (
 	renewalPoll    = 100 * time.Millisecond
 )
 
-// RetryLoadDuringRenewal calls load, which reads the files, and waits for any certificate renewal in progress to finish. Servers
-// use it at startup, when they have no previous certificate to fall back on.
+// RetryLoadDuringRenewal calls the "load" callback to read the files, and waits for any certificate renewal in progress to
+// finish. Servers use it at startup, when they have no previous certificate to fall back on.
 //
-// A renewal replaces the files one at a time, and "cp" truncates each file before writing it. While the certificate and key do
-// not match, or a file is empty, the function therefore calls load again. It gives up after a few seconds, and returns the last
-// error. It returns any other error at once.
+// A renewal replaces the files one at a time, and "cp" truncates each file before writing it. The function therefore retries
+// while the certificate and key do not match, or while a file is empty. It gives up after a few seconds, and returns the last
+// error. Errors with any other cause are returned at once.
 func RetryLoadDuringRenewal(load func() error, files ...string) error {
 	halfRenewed := func(err error) (bool, time.Duration) {
 		return (errors.Is(err, ErrKeyMismatch) || errors.Is(err, errEmpty)) && canReadAgain(files), 0

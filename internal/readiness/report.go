@@ -11,7 +11,7 @@ import (
 )
 
 // JSONFormatQueryString is the query string that makes /readyz respond in JSON. The Accept header is ignored, because many
-// monitors accept JSON by default, even when they are set up to match the plain text.
+// monitors accept JSON by default, even when they are configured to search the plain-text response.
 const JSONFormatQueryString = "format=json"
 
 // Audience describes who can reach a listener, and determines how much detail /readyz reveals there.

@@ -1,5 +1,5 @@
-// Package s3 is the S3 client code shared by a gate's file storage and all backups: bucket URLs, credentials, connections, error
-// diagnosis and multipart uploads.
+// Package s3 is the S3 client code that is shared by all backups and by a gate's file storage. It handles bucket URLs,
+// credentials, connections, error diagnosis and multipart uploads.
 //
 // Start with Connect.
 package s3

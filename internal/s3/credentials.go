@@ -58,8 +58,8 @@ func (c *Client) checkCredentials() error {
 		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
 
-	// The credentials chain discards its providers' errors, so read the file again to get the error. Report only its cause,
-	// because the parser's message may quote a key.
+	// The credentials chain discards its providers' errors, so read the file again to get the error. Report only the error's
+	// cause, because the parser's message may quote a key.
 	_, err := file.RetrieveWithCredContext(nil)
 	reason := cmp.Or(errtext.Cause(err), "it has no keys for the profile")
 	if file.Filename != "" {

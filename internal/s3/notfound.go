@@ -15,7 +15,7 @@ var errForeignNotFound = errors.New("the response is a 404 without an S3 error d
 	"to the bucket's server, or from a wrong endpoint")
 
 // checkedNotFound detects a 404 that does not come from an S3 server, and returns an error for which IsUnavailable is true.
-// Otherwise minio-go would report the 404 as NoSuchKey, and callers would conclude that an intact object is gone.
+// Without this check, minio-go would report the 404 as NoSuchKey, and callers would conclude that an intact object is gone.
 type checkedNotFound struct{ next http.RoundTripper }
 
 func (t checkedNotFound) RoundTrip(r *http.Request) (*http.Response, error) {

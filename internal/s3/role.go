@@ -88,9 +88,10 @@ func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credent
 	return r.keys, nil
 }
 
-// renewIfDue starts a fetch if the keys are due for renewal. It returns a channel that is closed when the running fetch ends, or
-// nil if the caller need not wait. If the current keys are still valid, it also returns a timeout for that wait. After a failed
-// fetch, callers use valid keys without waiting. A fetch outlives its callers by at most agentTimeout.
+// renewIfDue starts a fetch if the keys are due for renewal. The result "fetch" is closed when the running fetch ends, and is nil
+// if the caller need not wait. If the current keys are still valid, the result "timeout" limits the wait. If the previous fetch
+// failed, a caller that has valid keys does not wait at all. A fetch continues for at most agentTimeout after its callers have
+// returned.
 func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,8 +149,9 @@ func (r *role) askAgent() (credentials.Value, error) {
 	return keys, err
 }
 
-// isAgentOutage reports whether err is temporary. err comes from an agent that has never issued keys. A connection failure is
-// temporary only if the environment configures the agent. Without that configuration, this machine may simply not be in a cloud.
+// isAgentOutage reports whether err is temporary. Use it for errors from an agent that has never issued keys. A connection
+// failure is temporary only if the environment configures the agent. Without that configuration, this machine may simply not be
+// in a cloud.
 func isAgentOutage(err error) bool {
 	if _, busy := errors.AsType[agentStatusError](err); busy {
 		return true

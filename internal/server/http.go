@@ -29,8 +29,8 @@ type Parts struct {
 
 	// Checks returns the server's own checks. It must not block.
 	Checks func() readiness.List
-	// FaultLevel is the readiness level for two faults: an ssh-agent that fails to sign, and a damaged cache on an organisation's
-	// server. The default is readiness.Fail.
+	// FaultLevel is the readiness level that is reported if an ssh-agent fails to sign, or if an organisation's server has a
+	// damaged cache. The default is readiness.Fail.
 	FaultLevel readiness.Level
 	// AgentKeys are the server's keys in an ssh-agent.
 	AgentKeys []jws.PrivateKey

@@ -17,9 +17,9 @@ const maxQueuedLog = 1 << 20
 // finalFlushTimeout is how long an exiting process waits for the queued lines to be written.
 const finalFlushTimeout = time.Second
 
-// LogQueue keeps a slow consumer of the server log from blocking the server. Write only queues a line, and one goroutine writes
-// the queue to the output. A full queue drops its oldest lines, and a line whose write fails is dropped too. The number of
-// dropped lines is logged before the next line.
+// LogQueue keeps a slow consumer of the server log from blocking the server. The Write method only queues a line, and one
+// goroutine writes the queued lines to the output. A full queue drops its oldest lines. A line is also dropped if writing it
+// fails. The number of dropped lines is logged before the next line.
 type LogQueue struct {
 	out  io.Writer
 	done chan struct{} // closed when the goroutine has ended

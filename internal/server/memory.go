@@ -49,12 +49,12 @@ func explicitLimit(cgroupLimit int64, log *slog.Logger) int64 {
 // tightGCPercent lets the heap grow to three times its live size.
 const tightGCPercent = 200
 
-// ballast allocates a GC ballast. The caller keeps it but never touches it, so it uses no physical memory. Go collects garbage
-// whenever the heap has doubled, and a server's live heap can be only a few megabytes. Without ballast, the collector would scan
-// the stacks of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
+// ballast allocates a GC ballast. The caller keeps the ballast but never touches it, so it uses no physical memory. Go collects
+// garbage whenever the heap has doubled, and a server's live heap can be only a few megabytes. Without ballast, the collector
+// would scan the stacks of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
 //
-// Ballast counts against the memory limit, and so leaves less room for the live heap. A server with little memory raises the GC
-// percentage instead, which does not have this cost.
+// Ballast counts against the memory limit, and so leaves less room for the live heap. A server with little memory therefore
+// raises the GC percentage instead of allocating ballast.
 func (p *Process) ballast() []byte {
 	if p.Env["GOGC"] != "" {
 		return nil

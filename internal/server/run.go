@@ -59,16 +59,16 @@ type Process struct {
 	Exit    func()          // terminates the process
 }
 
-// A shutdown gets this much time in addition to the configured times. After that, the process is terminated. brokenGrace applies
-// if the server is broken and NotifyRequired is set. stopGrace applies otherwise.
+// A grace period is added to the configured shutdown time. If the shutdown takes even longer, the process is terminated. The
+// period is brokenGrace if the server is broken and NotifyRequired is set, and stopGrace in all other cases.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
 )
 
-// Run opens a server, runs it until ctx is done or it stops by itself, and closes it. If the shutdown hangs, Run calls p.Exit.
-// The open function must call p.ClearReadyFile, but only after locking the directory: until then, the ready file may belong to
-// another running server.
+// Run opens a server, runs it, and closes it. The server runs until ctx is done, or until it stops by itself. If the shutdown
+// hangs, Run calls p.Exit. The "open" callback must call p.ClearReadyFile, but only after locking the directory: until then, the
+// ready file may belong to another running server.
 func Run(ctx context.Context, p *Process, open func(context.Context) (Server, error)) error {
 	hangups := make(chan os.Signal, 1)
 	// This handler is never removed, so that SIGHUP cannot kill a server during shutdown.
@@ -153,7 +153,7 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 }
 
 // exitIfHung waits for the "begun" channel to close. It then terminates the process unless the "ended" channel closes within the
-// limit. This is safe because everything that the server has acknowledged is on disk.
+// limit. Terminating is safe, because everything that the server has acknowledged is on disk.
 func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:

@@ -16,8 +16,8 @@ const (
 	// tolerance is the largest clock offset that is ignored.
 	tolerance = 15 * time.Second
 
-	// maxCorrection is the largest offset that CorrectedTime applies. Proofs do not verify against a clock that is further off,
-	// so a larger correction could only propagate a server's wrong time.
+	// maxCorrection is the largest offset that CorrectedTime applies. A clock with a larger error would already make proofs fail
+	// verification. A larger offset therefore means that the server's time is wrong, and must not be copied.
 	maxCorrection = 10 * time.Minute
 )
 
@@ -34,8 +34,8 @@ func (c *ServerClock) UpdateFromResponse(sentAt time.Time, responseHeader http.H
 		return
 	}
 
-	// The server read its clock at some time during the request, and rounded down to a second. Assume the smallest offset
-	// that fits, so that a slow response does not look like a wrong clock.
+	// The server read its clock at some time during the request, and rounded the time down to a second. Assume the smallest clock
+	// offset that is consistent with this, so that a slow response does not look like a wrong clock.
 	ahead := max(time.Until(date), 0)
 	if latest := date.Add(time.Second); latest.Before(sentAt) {
 		ahead = latest.Sub(sentAt)

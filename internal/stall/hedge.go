@@ -12,8 +12,9 @@ import (
 // HedgeDelay is how long a node may show no progress before TryNodesWithHedging also tries the next node.
 const HedgeDelay = 2 * time.Second
 
-// NodeRequestFunc sends the request to one node, and reports whether the response is final, so that no other node need be tried. It must
-// return soon after ctx is done. Each call to onProgress restarts the node's HedgeDelay, and is safe from any goroutine.
+// NodeRequestFunc sends the request to one node, and reports whether the response is final. After a final response, no other node
+// is tried. The function must return soon after ctx is done. Each call to onProgress restarts the node's HedgeDelay. Any
+// goroutine may call onProgress.
 type NodeRequestFunc func(ctx context.Context, node int, onProgress func()) (isFinal bool)
 
 // TryNodesWithHedging tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final

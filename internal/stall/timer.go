@@ -32,8 +32,8 @@ func (t *timer) postpone() {
 	}
 }
 
-// stop cancels the function, or waits for it to return if it has started. Call stop only once. If the function panicked, stop
-// re-panics on the owner's goroutine, where the panic can be recovered.
+// stop cancels the timer's function. If the function has already started, stop waits for it to return. Call stop only once. If
+// the function panicked, stop re-panics on the owner's goroutine, where the panic can be recovered.
 func (t *timer) stop() (ran bool) {
 	t.mu.Lock()
 	ran = !t.clock.Stop()

@@ -21,8 +21,8 @@ func IsStallError(err error) bool {
 	return ok
 }
 
-// StartPeriodic calls f repeatedly, pausing before each call, until ctx is done or stop is called. stop waits for f to return;
-// call it only once.
+// StartPeriodic calls f repeatedly, and pauses before each call. It ends when ctx is done or the returned "stop" function is
+// called. That function waits for f to return, and must be called only once.
 func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {
@@ -37,8 +37,8 @@ func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Cont
 	}
 }
 
-// steps is the number of ticks into which a PingWatcher divides its limit. Counting ticks means that a pause of this process uses
-// up only one tick, however long the pause is.
+// steps is the number of ticks into which a PingWatcher divides its time limit. The watcher counts ticks instead of measuring
+// time. If this process is paused, the pause therefore uses up only one tick, however long it lasts.
 const steps = 10
 
 // PingWatcher cancels a call whose peer has become unresponsive. It is safe for concurrent use.

@@ -51,14 +51,15 @@ type Progress struct {
 
 const progressVersion = 1
 
-// maxPause is how long after its last result a run can be resumed. It is well below a day, so that a nightly job does not deliver
-// the previous night's results.
+// maxPause is how long a run stays resumable after its last result. It is well below a day, so that a nightly job does not
+// deliver the previous night's results.
 const maxPause = 6 * time.Hour
 
-// CreateOutput opens the output at path. taskDescription covers everything that the results depend on, apart from the rows. If an
-// earlier run left results, CreateOutput calls nextRow to consume the rows that have one. It discards those results if the task
-// or the rows have changed, or if the results are too old. It then sets Discarded, and the caller must restart from the first
-// row.
+// CreateOutput opens the output at path. taskDescription covers everything that the results depend on, apart from the rows.
+//
+// If an earlier run left results, CreateOutput calls nextRow to skip the rows that already have a result. It discards the earlier
+// results if they are too old, or if the task or the rows have changed. In that case it sets Discarded, and the caller must
+// restart from the first row.
 func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
@@ -84,8 +85,8 @@ func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (R
 	return o, nil
 }
 
-// lockSuffix returns the suffix of the lock file. Windows needs a separate lock file, because it does not let another handle
-// write or rename a locked file.
+// lockSuffix returns the suffix of the lock file. Windows needs a separate lock file, because there a locked file cannot be
+// written or renamed through another handle.
 func lockSuffix() string {
 	if runtime.GOOS == "windows" {
 		return ".lock"
@@ -132,8 +133,8 @@ func (o *Output) resume(task string, next func() (Row, error)) error {
 	return o.file.Truncate(o.Bytes)
 }
 
-// skip parses an earlier run's progress from text, and consumes the rows that already have results. It adopts that progress, or
-// returns the reason for discarding it.
+// skip parses an earlier run's saved progress, and consumes the rows that already have results. It either resumes from that
+// progress, or returns the reason why the progress must be discarded.
 func (o *Output) skip(text []byte, size int64, next func() (Row, error)) (reason string, _ error) {
 	if err := formatversion.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
 		return "", err

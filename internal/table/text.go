@@ -20,9 +20,9 @@ var (
 
 // EscapeFormulas inserts an apostrophe wherever a spreadsheet would find a formula in a cell. A negative number is unchanged.
 //
-// A spreadsheet may expect a different separator than the file uses. It then ignores the cell's quotes, and starts a new cell
-// after each line break and each separator that it expects. EscapeFormulas therefore escapes formulas at those positions too. The
-// browser wallet has the same rule, and both implementations are tested with testdata/text.json.
+// A spreadsheet may expect a different separator than the file uses. The spreadsheet then ignores the cell's quotes, and starts a
+// new cell after each line break and after each of its own separators. EscapeFormulas therefore escapes formulas at those
+// positions too. The browser wallet has the same rule, and both implementations are tested with testdata/text.json.
 func EscapeFormulas(cell string, separator rune) string {
 	if !strings.ContainsAny(cell, formulaSigns) || number.MatchString(strings.TrimLeft(cell, " ")) {
 		return cell

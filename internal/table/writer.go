@@ -20,8 +20,8 @@ type Writer struct {
 	added []string
 }
 
-// NewWriter returns a Writer for rows with this header and separator. It omits input columns that have the same name as an added
-// column, because they are results of an earlier run.
+// NewWriter returns a Writer for rows with the given header and separator. If an input column has the same name as an added
+// column, it holds the results of an earlier run, so the Writer omits it.
 func NewWriter(w io.Writer, separator string, header, addedColumns []string) *Writer {
 	out := csv.NewWriter(w)
 	if separator != "" && separator != " " {

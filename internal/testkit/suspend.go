@@ -7,7 +7,8 @@ import (
 )
 
 // TimeAfterSuspend returns the given time as it would read after the machine was suspended: the wall time has advanced, but the
-// monotonic reading has not. With a negative suspendedFor, the result looks as if it had been recorded before such a suspend.
+// monotonic reading has not. If suspendedFor is negative, the result looks like a time that was recorded before the machine was
+// suspended.
 //
 // Package time cannot set the two readings separately. The function therefore relies on the memory layout of time.Time, and
 // checks the result.

@@ -25,8 +25,8 @@ func init() {
 	}
 }
 
-// SocketDir returns a new directory whose path is short enough for sockets in it, and removes it when t ends. The path of
-// t.TempDir grows with the name of the test.
+// SocketDir creates a directory whose path is short enough for Unix sockets, and removes the directory when the test ends.
+// t.TempDir is unsuitable, because its path includes the name of the test.
 func SocketDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(tempRoot(), "dcann-")

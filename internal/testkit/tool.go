@@ -18,8 +18,8 @@ func ToolPath(t testing.TB, name string) string {
 	return path
 }
 
-// FailIfToolMissing fails the test with installation advice if lookupErr, the result of looking for a tool, is not nil. It does not
-// skip, because a skipped test looks like a passed one.
+// FailIfToolMissing fails the test with installation advice if lookupErr is not nil. lookupErr is the error from looking for the
+// tool. The test is not skipped, because a skipped test looks like a passed one.
 func FailIfToolMissing(t testing.TB, tool string, lookupErr error) {
 	t.Helper()
 	if lookupErr != nil {

@@ -11,9 +11,9 @@ type ChangeCounter struct {
 	Value uint64
 }
 
-// ChangeStamp records the versions of the records that a response was built from. It is taken before the records are read, so a
-// change during the read immediately invalidates the response. The zero ChangeStamp is never current. A ChangeStamp is valid only
-// in this process, because the counters reset on restart.
+// ChangeStamp records the versions of the records that a response was built from. The stamp is taken before the records are read,
+// so a change during the read immediately invalidates the response. The zero ChangeStamp is never current. A ChangeStamp is valid
+// only in this process, because the version counters reset on restart.
 type ChangeStamp struct {
 	n      int              // total number of counters in the fields "inline" and "more"
 	inline [4]ChangeCounter // the first counters, stored without an allocation

@@ -39,8 +39,8 @@ type Record struct {
 	Strands      []Strand      // public strands only, except in the owner's own lookup
 	Organisation *Organisation // nil for a passport
 
-	// Earlier is set only in the owner's own lookup. It holds the disclosures (see Strand) of strands that recent operations
-	// removed, and that a recovery could bring back.
+	// Earlier is set only when owners look up their own record. It holds the disclosures (see Strand) of recently removed strands
+	// that a recovery could still bring back.
 	Earlier []string
 
 	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation

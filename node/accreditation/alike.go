@@ -32,8 +32,8 @@ const (
 	// maxAlike limits the look-alikes per entry. Without a limit, n equal names would give n² results.
 	maxAlike = 5
 
-	// Two names that differ in one letter also match, if their length in letters is in this range. Shorter names are often that
-	// similar by chance, and longer names would bloat the index.
+	// Two names that differ in one letter also match, if they have between minNear and maxNear letters. Shorter names often
+	// differ in only one letter by chance, and longer names would bloat the index.
 	minNear, maxNear = 6, 40
 )
 

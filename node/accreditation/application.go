@@ -81,8 +81,8 @@ func (p *Application) IsDomainUnchanged() bool {
 // statusesWait is how long to wait for the registry to publish an organisation's newest statuses.
 const statusesWait = 10 * time.Second
 
-// lastAccredited returns the version of the record that was confirmed by the most recent "active" status, or nil. It fetches a
-// bundle, because no other response includes the signed statuses.
+// lastAccredited returns the version of the record that the most recent "active" status confirmed, or nil if there is none. It
+// fetches a bundle, because only bundles include the signed statuses.
 func lastAccredited(ctx context.Context, c *client.Client, history *registry.Replay) (last *registry.Record, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, statusesWait)
 	defer cancel()
@@ -217,8 +217,9 @@ func epochRises(to uint64) string {
 	return fmt.Sprintf("the epoch rises to %d: the permissions that people gave to it end", to)
 }
 
-// Past explains why Details shows no changes: the last accreditation is unknown, there was none, or nothing has changed since. It
-// returns "" if Details does show a change.
+// Past explains why Details shows no changes. There are three possible reasons: the last accreditation is unknown, the
+// organisation was never accredited, or nothing has changed since the last accreditation. Past returns "" if Details does show a
+// change.
 func (p *Application) Past() string {
 	switch {
 	case p.unknown != nil:

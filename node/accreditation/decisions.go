@@ -75,7 +75,7 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 }
 
 // NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If
-// MayBeSold is true, the caller must ask the operator whether the owner is the same before it approves.
+// MayBeSold is true, the caller must ask the operator before an approval whether the owner is still the same.
 func (p *Application) NewDecision(v Verdict, epoch uint64, warnings []string) Decision {
 	if epoch == 0 {
 		epoch = max(1, p.Accreditation.Epoch)
@@ -207,9 +207,9 @@ func (f *DecisionFile) Count(v Verdict) (n int) {
 	return n
 }
 
-// Describe returns the text for the signer: first the decisions that Sign skips, then those that it signs. An organisation's
-// details come from the operation that the status refers to. Notes, warnings and changes are unverified claims by the file's
-// author.
+// Describe returns the text for the signer. It lists first the decisions that Sign will skip, and then those that Sign will sign.
+// An organisation's details come from the operation that the decision's status refers to. Notes, warnings and changes are
+// unverified claims by the file's author.
 func (f *DecisionFile) Describe() []string {
 	var left, signed []string
 	warned := 0
@@ -273,8 +273,8 @@ func (f *DecisionFile) Describe() []string {
 	return slices.Concat(left, signed, []string{total})
 }
 
-// unproved makes unverified text safe to display: it collapses white space and truncates. Otherwise a terminal could wrap padded
-// text into lines that look like this program's own output.
+// unproved makes unverified text safe to display: it collapses white space and truncates long text. Without this, a terminal
+// could wrap padded text into lines that look like this program's own output.
 func unproved(text string) string {
 	text = strings.ReplaceAll(text, "\u2800", " ") // the empty Braille cell, which Unicode does not count as a space
 	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {
@@ -301,8 +301,8 @@ func (d Decision) warnings() []string {
 	return all
 }
 
-// Sign signs a status for each approval and each public decline. Each status is dated with the given time, except the status for
-// a handed-in update. That status gets the update's iat, which is the time agreed with the organisation.
+// Sign signs a status for each approval and each public decline. Each status is dated with the given time. The exception is the
+// status for a handed-in update: it gets the update's "iat", the time that was agreed with the organisation.
 func (f *DecisionFile) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A company proves that it owns its domain with a file that has its identifier on a line of its own. The file must be accepted in
-// any encoding that a common editor writes.
+// A company proves that it owns a domain by publishing a file there. The file has the company's identifier alone on a line. It
+// must be accepted in any encoding that a common editor writes.
 func TestDomainFileAcceptsCommonEncodings(t *testing.T) {
 	t.Parallel()
 	const id = "did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"

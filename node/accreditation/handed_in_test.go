@@ -135,8 +135,8 @@ func TestSendWaitsForAgreedTimeDespiteClockDrift(t *testing.T) {
 	})
 }
 
-// Anyone who has the signed update can submit it without the approval, which makes the organisation pending. Sending the approval
-// afterwards must make it active again.
+// Anyone who has the signed update can submit it without the approval. The organisation then becomes pending. Sending the
+// approval afterwards must make the organisation active again.
 func TestApprovalSucceedsIfUpdateWasAlreadySubmitted(t *testing.T) {
 	inCountry(t, func(_ *testing.T, c *country) {
 		id := c.accredited("Vault")

@@ -22,7 +22,7 @@ func NewLookAlikeIndex(entries []*Entry) LookAlikeIndex {
 	return LookAlikeIndex{listed: newKeyTable(entries)}
 }
 
-// WithOverrides returns a copy of x with additional entries. Each newer entry replaces any original entry for the same
+// WithOverrides returns a copy of x that also has the entries in "newer". Each of these replaces any original entry for the same
 // organisation. The overrides of any earlier call are discarded. The cost does not depend on the size of x.
 func (x LookAlikeIndex) WithOverrides(newer []*Entry) LookAlikeIndex {
 	x.newer = newKeyTable(newer)
@@ -98,8 +98,8 @@ func newKeyTable(all []*Entry) keyTable {
 	return t
 }
 
-// find returns the first entries that have key and are not in skip. It returns up to maxAlike+1 entries, because one of them can
-// be the entry that is being looked up.
+// find returns the first entries that have the given key, except those in "skip". It returns up to maxAlike+1 entries, because
+// the results may include the entry that is being looked up.
 func (t keyTable) find(key string, skip map[registry.ID]bool) (found []*Entry) {
 	if len(t.rows) == 0 {
 		return nil

@@ -84,8 +84,8 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	return e
 }
 
-// IsApplicant reports whether an organisation has had no status other than a decline. Only an applicant can be declined, because
-// a decline is a suspension, which would cut off an established organisation's customers.
+// IsApplicant reports whether an organisation is still an applicant: it has never had a status, or has only been declined. Only
+// an applicant can be declined. A decline is a suspension, and would therefore cut off an established organisation's customers.
 func IsApplicant(s wire.AccreditationStatus) bool {
 	return s.Epoch == 0 || decline.IsDecline(s.Status, s.Reason)
 }
@@ -186,8 +186,8 @@ const (
 	DecisionColumn = "decision" // a Verdict, or empty; only "dcann org desk" writes this column
 )
 
-// WriteCSV writes entries as CSV for a spreadsheet. extraColumns lists the names of extra columns. The callback extraCells returns
-// an entry's cells for those columns, and can be nil.
+// WriteCSV writes entries as CSV for a spreadsheet. extraColumns lists the names of extra columns. The optional callback
+// extraCells returns an entry's cells for those columns.
 func WriteCSV(w io.Writer, entries []*Entry, extraColumns []string, extraCells func(*Entry) []string) error {
 	if _, err := io.WriteString(w, table.BOM); err != nil {
 		return err

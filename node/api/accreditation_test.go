@@ -169,8 +169,8 @@ func TestDocumentWithForeignVaultIsReportedAsIncomplete(t *testing.T) {
 			t.Errorf("got %+v, want an incomplete document", m)
 		}
 
-		// If a document is sent without metadata, only a header shows that it is incomplete. Its ETag must therefore differ from
-		// that of a complete document with the same body.
+		// If a document is sent without metadata, only a header shows that the document is incomplete. An incomplete and a
+		// complete document must therefore have different ETags, even if their bodies are the same.
 		for range 3 {
 			a := b.abroad.get(path, "Accept", wire.TypeDID).want(t, http.StatusOK)
 			sum := sha256.Sum256(a.body)

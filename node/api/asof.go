@@ -58,8 +58,8 @@ func (s *localState) sealedValue() []string {
 	return last.value
 }
 
-// writtenValue returns Dcann-Index for the response to a write that was applied at index. The leader has applied the write, but
-// this node may not have yet.
+// writtenValue returns the Dcann-Index header for the response to a write that was applied at the given index. The leader has
+// applied the write, but this node may still be behind.
 func (s *localState) writtenValue(index wire.Cursor) []string {
 	if s.appliedCursor().Before(index) {
 		return []string{index.String()}

@@ -104,9 +104,9 @@ func (c *wireClient) chunks() (total int, err error) {
 	}
 }
 
-// rate measures the throughput of the server at address in two ways. perSecond is the number of requests per second. perCPU is
-// the number of requests per second of this process's CPU time, so it does not depend on other load on the machine. The callback
-// "pick" chooses the next request.
+// rate measures the throughput of the server at address in two ways. perSecond is the number of requests per second. perCPU
+// divides the number of requests by the CPU seconds that this process used, so it does not depend on other load on the machine.
+// The callback "pick" chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)
@@ -151,8 +151,8 @@ func (s *series) round(b testing.TB, address string, connections int, pick func(
 	s.cpu = append(s.cpu, cpu)
 }
 
-// compare reports the throughput of both series, and the ratio between them by wall-clock time and by CPU time. Each request in
-// the series "ours" counts as n requests.
+// compare reports the throughput of both series. It also reports the ratio of the two throughputs, once by wall-clock time and
+// once by CPU time. Each request in the series "ours" counts as n requests.
 func compare(b *testing.B, ours, baseline *series, n float64) {
 	b.ReportMetric(n*median(ours.second), "ours/s")
 	b.ReportMetric(median(baseline.second), "theirs/s")
@@ -166,8 +166,8 @@ func median(list []float64) float64 {
 	return list[len(list)/2]
 }
 
-// bareServer starts the benchmarks' baseline, and returns its address. It uses the Echo framework, and responds to every request
-// with the sample's body and headers, without any lookup.
+// bareServer starts the benchmarks' baseline server, and returns its address. The server uses the Echo framework. It does no
+// lookup, and responds to every request with the sample's body and headers.
 func bareServer(b testing.TB, sample answer, config *http.Server) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

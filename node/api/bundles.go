@@ -16,7 +16,7 @@ import (
 )
 
 // This file serves the proofs of many records in one response. A bundle is a proof against a checkpoint (the signed tree head) of
-// the transparency log. The first line of the response is the bundle of the registry's policy, with the checkpoint. Each further
+// the transparency log. The first line of the response holds the checkpoint and the bundle of the registry's policy. Each further
 // line is a "part": one record's bundle, minus the data that is already in the first line.
 
 // typicalPartBytes is the approximate size of one response line, for a passport with one strand.
@@ -32,8 +32,8 @@ func (s proofHandlers) bundlesAsJSON(c *echo.Context) error {
 	return s.serveBundles(c, lookup.AsPlainJSON)
 }
 
-// serveBundles sends the proofs of several records under one checkpoint. That is expensive, so the response is rendered as a
-// lookup.ThrottledPage: it waits in a queue, and pauses between steps while the machine is overloaded.
+// serveBundles sends the proofs of several records under one checkpoint. Building them is expensive, so the response is a
+// lookup.ThrottledPage. Such a page waits in a queue, and pauses between steps while the machine is overloaded.
 func (s proofHandlers) serveBundles(c *echo.Context, as lookup.ListFormat) error {
 	r := c.Request()
 	if err := lookup.CheckContentType(r, wire.TypeJSON); err != nil {
@@ -122,8 +122,8 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 	return ids, nil
 }
 
-// renderBundles writes the bundle of the policy, and a line for each record that fits into the page. It skips the first
-// policyFrom entries of the policy's history, which the client has already.
+// renderBundles writes the bundle of the policy, and a line for each record that fits into the page. The client already has the
+// first policyFrom entries of the policy's history, so these are omitted.
 func (s proofHandlers) renderBundles(
 	ctx context.Context, c *echo.Context, p *lookup.ThrottledPage, ids []registry.ID, policyFrom uint64,
 ) error {

@@ -41,8 +41,8 @@ func (c *sharedCache) get(origin string) http.Header {
 	return c.stored
 }
 
-// A lookup response has Access-Control-Expose-Headers only if it may reach a browser. A browser must be able to read the exposed
-// headers even if a different client filled the shared cache.
+// A lookup response has Access-Control-Expose-Headers only if the response may reach a browser. A shared cache may give a browser
+// a response that it fetched for a different client. The browser must still be able to read the exposed headers.
 func TestBrowserCanReadHeadersBehindSharedCache(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

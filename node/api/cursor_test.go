@@ -203,7 +203,7 @@ func (d manualCluster) create(t *testing.T) {
 }
 
 // If a new timeline begins while a stream is open, the stream continues only if the log still has every entry that the stream has
-// sent. Entries can go missing, because a recovered node may have to discard some that it has already served.
+// sent. Sent entries can be lost, because a recovery may discard entries that the node has already served.
 func TestStreamSurvivesNewTimelineUnlessEntriesAreLost(t *testing.T) {
 	t.Parallel()
 	st, err := state.Open(t.TempDir(), state.Options{})

@@ -60,8 +60,8 @@ func TestDIDDocumentOmitsStolenKeys(t *testing.T) {
 			b.home.get(before)
 		}
 
-		// One update retires the first key now, retires the second with a time one second in the past, and removes the third.
-		// Keys[0] is sign-1, which the fixture gives to every provider.
+		// One update changes three keys. It retires the first key as of now, retires the second key as of one second ago, and
+		// removes the third key. Keys[0] is not one of the three: it is sign-1, which the fixture gives to every provider.
 		now := time.Now()
 		retired, theft := now.Unix(), now.Unix()-1
 		vault.record.Keys[1].Retired = &retired

@@ -42,7 +42,8 @@ type eventPages struct {
 
 // renderVersion changes whenever existing log entries would render differently. A change invalidates the page cache. The field
 // "erasure" rises when a record is erased, because an erasure may remove content from the record's events. The field
-// timelineNumber rises with a restore from a backup, and is part of each event's cursor.
+// timelineNumber rises with a restore from a backup. It affects rendering because each event's cursor contains the timeline
+// number.
 type renderVersion struct{ erasure, timelineNumber uint64 }
 
 func (a renderVersion) before(b renderVersion) bool {
@@ -105,7 +106,8 @@ func (s *eventHandlers) renderVersion() renderVersion {
 }
 
 // renderEvents renders the query's next page. The caller must have acquired the renderTokens semaphore, and renderEvents releases
-// it. If the machine is overloaded, renderEvents pauses before the release, in proportion to the rendering time.
+// it. If the machine is overloaded, renderEvents pauses before it releases the semaphore. The pause is proportional to the
+// rendering time.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
 		<-s.renderTokens
@@ -135,8 +137,8 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	return page, nil
 }
 
-// appendEvents renders events into buf, and updates page. It advances page.next past seals that the client does not want,
-// so that a stream does not read them again at each new entry.
+// appendEvents renders events into buf, and updates page. It advances page.next past seals that the client does not want. This
+// keeps a stream from rereading those seals whenever the log grows.
 func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventPage) error {
 	for read := 0; read < maxPageEntries; {
 		asked := want.page
@@ -221,7 +223,8 @@ func appendEvent(dst []byte, e *state.LogEntry, sse bool) ([]byte, error) {
 }
 
 // appendEventObject adds two members: the organisation's identifier, and the signed object. Only the events of organisations and
-// policies have them. For a change of status, the object is the status statement, or the operation that caused the change.
+// policies have these members. For a change of status, the signed object is either the status statement or the operation that
+// caused the change.
 func appendEventObject(dst []byte, e *state.LogEntry) ([]byte, error) {
 	if e.ID != "" {
 		dst = lookup.AppendStringMember(dst, "id", e.ID)

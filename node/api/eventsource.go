@@ -11,8 +11,8 @@ import (
 )
 
 // This file keeps browsers connected during an outage. An EventSource (HTML standard, section 9.2) reconnects when its stream
-// ends, but gives up permanently after a status other than 200, or an unexpected media type. So instead of 429 or 503, a node
-// sends an empty stream whose retry field says when to reconnect.
+// ends. But it gives up permanently if it gets an unexpected media type, or a status other than 200. Instead of 429 or 503, a
+// node therefore sends an empty stream whose "retry" field says when to reconnect.
 
 // reconnectDelay returns how long an EventSource should wait before it reconnects. It has jitter, so that the clients of a
 // stopped node do not all return at once.

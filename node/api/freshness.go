@@ -74,7 +74,7 @@ func (s *localState) justStarted() bool {
 }
 
 // waitIndex waits until this node has applied min_index. It fails early if the node is too stale for a bounded read. ReadBarrier
-// repeats that check afterwards, because this node may lose its leader during the wait.
+// checks the staleness again afterwards, because this node may lose its leader during the wait.
 func (s *localState) waitIndex(ctx context.Context, f lookup.RequiredFreshness) error {
 	check := func() error { return validateMinIndex(s.state.Timelines(), f.MinIndex) }
 	if err := s.checkCaughtUp(ctx, check); err != nil {

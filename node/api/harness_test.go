@@ -33,8 +33,8 @@ import (
 
 const country = registry.Country("zz")
 
-// fixture is a registry with one real node, which keeps its state and Raft log in a temporary directory, and serves on the
-// in-memory network. Tests use it inside testkit.RunInVirtualTime, so that no timeout depends on the machine's speed.
+// fixture is a registry with one real node. The node keeps its state and Raft log in a temporary directory, and serves on the
+// in-memory network. Tests use the fixture inside testkit.RunInVirtualTime, so that no timeout depends on the machine's speed.
 type fixture struct {
 	testing.TB
 	*Server

@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file serves the writes. It reads a signed object from the request, verifies it, and submits it to the cluster. The object
-// is either an operation, which changes the signer's own record, or a statement about somebody else's record.
+// This file serves the writes. A handler reads a signed object from the request, verifies the object, and submits it to the
+// cluster. There are two kinds of object. An operation changes the signer's own record, and a statement is about somebody else's
+// record.
 
 // writeHandlers parse signed objects, and submit them to the cluster.
 type writeHandlers struct {
@@ -108,8 +109,8 @@ var withBundle = map[string]state.CommandType{
 	wire.PathDepartures: state.DepartureCommand,
 }
 
-// submitWithBundle submits a statement that comes with a bundle. Each KiB counts as one request towards the client's rate limit,
-// because a KiB has about one signature to verify. Only a few long bundles are verified at a time.
+// submitWithBundle submits a statement that comes with a bundle. Each KiB of the body counts as one request towards the client's
+// rate limit, because a KiB contains about one signature to verify. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}
 	defer memory.Release()
@@ -132,8 +133,9 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// parse parses a signed object and verifies its signature. At most one call per CPU runs at a time. parse records a bad signature
-// but returns no error for it, because other errors take precedence. Cluster.Submit rejects the object later.
+// parse parses a signed object and verifies its signature. At most one call per CPU runs at a time. If the signature is bad,
+// parse notes that in the object but returns no error, because other errors take precedence. Cluster.Submit rejects the object
+// later.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
 		parsed := s.config.ExpectWrite()
@@ -166,14 +168,13 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 	return result, err
 }
 
-// overLimit returns the result of an operation that would create a record, when the client's address has reached its creation
-// limit.
+// overLimit handles an operation that would create a record, after the client's address has reached its creation limit.
 //
-// The result is not always limitErr (429). The API checks the limit last, so a creation that is invalid, or that repeats an
+// The result is not always limitErr (429), because the API checks the limit last. A creation that is invalid, or that repeats an
 // earlier one, must get its usual response. Only a creation that would succeed gets limitErr.
 //
-// The node cannot submit the operation to see whether it succeeds, because that would create the record. Instead, the node
-// predicts the leader's result from its own state. It first catches up with the leader, because a lagging node could wrongly
+// The node cannot submit the operation to see whether it succeeds, because that would create the record. Instead, the node uses
+// its own state to predict the leader's result. The node first catches up with the leader, because a lagging node could wrongly
 // reject the operation.
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
@@ -196,8 +197,8 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	case err == nil || passes(now.Add(-maxClockSkew)) || passes(now.Add(maxClockSkew)):
 		// The operation is valid for a plausible leader clock. It might succeed, so it gets limitErr below.
 	case passes(signedAt):
-		// Only the signing time is wrong, and by so much that the leader is certain to reject the operation. Submitting it is
-		// therefore safe, and the client gets the leader's own error.
+		// Only the signing time is wrong, and it is so far off that the leader is certain to reject the operation. Submitting the
+		// operation is therefore safe, and the client gets the leader's own error.
 		return s.cluster.Submit(ctx, op)
 	default: // the operation is invalid for a reason other than its signing time
 		return state.Result{}, err

@@ -12,7 +12,7 @@ import (
 )
 
 // Config.ExpectWrite announces a write to the cluster. The announcement must end once the write is parsed, even if parsing fails.
-// Otherwise it would delay all later Raft batches.
+// An announcement that never ended would delay all later Raft batches.
 func TestWriteIsAnnouncedOnlyUntilParsed(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

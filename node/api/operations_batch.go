@@ -23,9 +23,9 @@ import (
 // This file serves batches of operations (signed changes of records). The request and the response are NDJSON, with one line
 // for each operation.
 
-// Limits on the batch lines in flight. They allow enough lines to fill a Raft entry, and bound the lines' memory to about 128
-// MiB. A line is in flight once it has been read completely, and until the cluster responds. A line that is still arriving does
-// not count, so a slow sender cannot block other batches.
+// These constants limit the number of batch lines in flight. The limits are high enough to fill a Raft entry, and keep the lines'
+// memory below about 128 MiB. A line is in flight from when it has been read completely until the cluster responds. A line that
+// is still arriving does not count, so a slow sender cannot block other batches.
 const (
 	maxLinesInFlight = 1024 // for all batches on this node
 	maxLinesPerBatch = 256  // for one batch
@@ -53,9 +53,10 @@ type batchItem struct {
 }
 
 // operationBatch handles POST /v1/operations/batch. Lines for different identifiers are submitted in parallel. Lines for the same
-// identifier are submitted in order, and are skipped after one has failed.
+// identifier are submitted in order. If a line fails, the later lines for its identifier are skipped.
 //
-// The results are written only after the last line was read, because a client may send its whole body before it reads.
+// The results are written only after the last line was read, because a client may send its whole body before it reads the
+// response.
 func (s *writeHandlers) operationBatch(c *echo.Context) error {
 	r := c.Request()
 	if _, err := lookup.ParseQuery(r); err != nil {
@@ -123,7 +124,7 @@ func highestCursor(items []*batchItem) (index wire.Cursor) {
 	return index
 }
 
-// submitLines reads all lines, submits them, and returns when all have a result. An error means that the body as a whole is
+// submitLines reads and submits all lines, and returns when every line has a result. An error means that the body as a whole is
 // bad. The lines before the error have been submitted by then, and are safe to send again.
 func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation) ([]*batchItem, error) {
 	var (
@@ -281,8 +282,8 @@ func newLineReader(body io.Reader) *lineReader {
 	return &lineReader{in: bufio.NewReaderSize(body, wire.MaxBatchLine+2), left: wire.MaxBatchBytes}
 }
 
-// next returns the next non-empty line, or io.EOF after the last. The line is valid until the next call. Any other error has the
-// kind TooLarge or Invalid.
+// next returns the next non-empty line, which is valid until the next call. After the last line, the error is io.EOF. Any other
+// error has the kind TooLarge or Invalid.
 func (l *lineReader) next() ([]byte, error) {
 	for {
 		line, err := l.in.ReadSlice('\n')

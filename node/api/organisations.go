@@ -38,9 +38,9 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 	})
 }
 
-// renderOrganisations writes wire.OrganisationPage. It searches for p.NextRenderStepSize() results at a time, until the page is full,
-// the list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the examined
-// organisations, because a search can be expensive even if it finds little.
+// renderOrganisations writes a wire.OrganisationPage. It searches for p.NextRenderStepSize() results at a time. It stops when the
+// page is full, the list ends, or maxExamined organisations have been examined. The examined organisations count towards the
+// client's rate limit, because even a search with few results can be expensive.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.ThrottledPage, want state.OrganisationQuery) error {
 	p.Body = append(p.Body, `{"organisations":[`...)
 	now := s.Now()

@@ -31,8 +31,8 @@ func (f *fixture) passportWithPrivateStrand() (*party, registry.Disclosure) {
 	return alice, private
 }
 
-// A private read also returns the private strands. Its request must be recent, name this passport and this country, and be signed
-// with one of the passport's current rotation keys.
+// A private read also returns the private strands. The request must be recent, and must name this passport and this country. It
+// must be signed with one of the passport's current rotation keys.
 func TestPrivateReadRequiresCurrentRotationKey(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -24,8 +24,9 @@ import (
 )
 
 // This file serves the registry's transparency log, so that clients can verify responses without trusting this node. As in C2SP
-// tlog-tiles, it serves a checkpoint (the log's signed size and root hash) and tiles (blocks of up to 256 hashes or entries). For
-// a client that wants just one record, it serves a bundle: the record's entries, with Merkle proofs up to a checkpoint.
+// tlog-tiles, the node serves a checkpoint (the log's signed size and root hash) and tiles (blocks of up to 256 hashes or
+// entries). A client that wants just one record can request a bundle. A bundle holds the record's entries, with Merkle proofs up
+// to a checkpoint.
 
 // The Cache-Control values for tiles. A full tile never changes within one log, so it gets the long lifetime. A partial tile gets
 // the short lifetime, because it is soon superseded. A tile whose URL does not identify the log also gets the short lifetime,
@@ -35,9 +36,9 @@ var (
 	valuePartialTile = []string{"public, max-age=60"}
 )
 
-// logPrefixes are the routes under which the current log is served. One is the root. The others match the path of the log's
-// origin (its name), where C2SP tlog-tiles clients expect the log. For registry.example/fr that path is /fr. A restore from a
-// backup starts a new log, whose origin ends in the timeline number: registry.example/fr/1795000000000.
+// logPrefixes are the path prefixes under which the current log is served. The first prefix is empty. The others match the path
+// in the log's origin (its name), because C2SP tlog-tiles clients expect the log there. For registry.example/fr that path is /fr.
+// A restore from a backup starts a new log, whose origin ends in the timeline number: registry.example/fr/1795000000000.
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".
@@ -92,7 +93,7 @@ func (s proofHandlers) checkpoint(c *echo.Context) error {
 }
 
 // tile handles GET /tile/…, which returns hashes or entries of the published log. With pending=true, it also serves tiles that no
-// published checkpoint covers yet. An auditor needs these before it cosigns the next checkpoint.
+// published checkpoint covers yet. An auditor needs such tiles before it cosigns the next checkpoint.
 func (s proofHandlers) tile(c *echo.Context) error {
 	r := c.Request()
 	q, err := lookup.ParseQuery(r, wire.ParamEpoch, wire.ParamPending)
@@ -184,7 +185,7 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 }
 
 // readDisclosures reads the disclosures in the body of a POST. A passport lists its private strands only by their digests. A
-// client that was granted access to such strands sends their SD-JWT disclosures, so that the bundle proves them too.
+// client that was granted access to such strands sends their SD-JWT disclosures. The bundle then proves those strands too.
 func (s proofHandlers) readDisclosures(c *echo.Context, memory *limit.Reservation) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
@@ -218,8 +219,8 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 		return err
 	}
 
-	// With sealed=true, wait until the whole log is published, and not just the subject's entries. The subject's hash does not
-	// identify those entries. Waiting for only those entries would also reveal when a private strand changes.
+	// With sealed=true, wait until the whole log is published, and not just the subject's entries. There are two reasons. The
+	// subject's hash does not identify those entries, and the length of the wait would reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextLogPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))

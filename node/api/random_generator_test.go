@@ -131,8 +131,8 @@ func (g *generator) collectKnownValues() {
 	}
 }
 
-// signed returns a random JWS of the type that s describes. Its payload may be valid, generated from the schema, or mutated, and
-// the JWS may be truncated.
+// The "signed" method returns a random JWS of the type that the schema s describes. The payload is one of three kinds: valid,
+// generated from the schema, or mutated. The JWS may also be truncated.
 func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
 	s = s.Then.Ref
 	header := s.ContentSchema.PrefixItems[0]

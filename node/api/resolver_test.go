@@ -589,8 +589,9 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	})
 }
 
-// A deactivation without finalAt tells a company to delete data. The resolver may therefore remove finalAt only when it has a
-// newer proof. It is not enough that finalAt has passed on the resolver's own clock.
+// If a deactivated record has no "finalAt", a company treats the deactivation as final, and deletes data. The resolver may
+// therefore remove "finalAt" only when it has a newer proof. It is not enough that the time has passed on the resolver's own
+// clock.
 func TestDeactivationIsNotFinalWithoutNewerProof(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 )
 
 // withholds reports whether searches omit a record. Lookups and bundles must still return the record. If those requests failed, a
-// resolver would assume an outage. It would then keep serving its cached copy from before the organisation's suspension.
+// resolver would assume an outage, and would keep serving the copy that it cached before the organisation was suspended.
 func (s *localState) withholds(v *view.Record) bool {
 	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false

@@ -35,8 +35,8 @@ type ChangeFileHeader struct {
 	Node    string `json:"node"`    // name of the node that wrote the file
 	Version string `json:"version"` // version of the release that wrote the file
 
-	// Timeline is the random ID, in hexadecimal, of the timeline that the Raft indexes belong to. It is needed because indexes
-	// repeat in other registries and after a restore.
+	// Timeline is the random ID, in hexadecimal, of the timeline that the Raft indexes belong to. The ID is needed because the
+	// same indexes also occur in other registries, and are reused after a restore.
 	Timeline string `json:"incarnation"`
 
 	After     uint64    `json:"after"`     // the Raft index of the state to which the file's entries apply
@@ -55,8 +55,8 @@ type entryPrefix struct {
 	Configuration bool
 }
 
-// WriteChangeFile writes a change file. The entries must ascend, and end at h.Index. After an error, the output lacks its
-// checksum, so no reader accepts it.
+// WriteChangeFile writes a change file. The entries must be in ascending order, and the last one must have the index h.Index.
+// After an error, the output lacks its checksum, so no reader accepts it.
 func WriteChangeFile(w io.Writer, h ChangeFileHeader, entries iter.Seq2[state.Entry, error]) error {
 	text, err := json.Marshal(h)
 	if err != nil {
@@ -96,11 +96,11 @@ func writeBlock(w io.Writer, data []byte) error {
 	return err
 }
 
-// ReadChangeFile reads a change file to its end, and verifies it. If visit is not nil, it is called with each entry, and may
-// retain the entry. The checksum is verified only after the last entry, so a caller that cannot undo its work should read the
-// file twice.
+// ReadChangeFile reads a change file to its end, and verifies it. The optional callback "visit" is called with each entry, and
+// may retain the entry. The checksum is verified only after the last entry. A caller that cannot undo its work should therefore
+// read the file twice: first to verify it, and then to use the entries.
 //
-// The error is a *DamagedError if the stream is not a complete change file. Any other error comes from r or visit.
+// The error is a *DamagedError if the stream is not a complete change file. Any other error comes from r or from the callback.
 func ReadChangeFile(r io.Reader, visit func(state.Entry) error) (ChangeFileHeader, error) {
 	in := &changesReader{r: bufio.NewReader(r), sum: sha256.New()}
 	h, err := in.header()

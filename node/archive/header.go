@@ -54,9 +54,9 @@ type Header struct {
 	ConfigurationIndex uint64    `json:"configurationIndex"`
 	Created            time.Time `json:"created"` // UTC
 
-	// AsOf says how recent the archive is. It is nil if the node confirmed that its state was up to date. Otherwise the
-	// archive holds every write that was acknowledged before AsOf (UTC), and may lack later ones. A pointer to the zero
-	// time means that the age is not known: see unknownAge.
+	// AsOf says how recent the archive is. It is nil if the node confirmed that its state was up to date. Otherwise the archive
+	// holds every write that was acknowledged before AsOf (UTC), and may lack later ones. A pointer to the zero time means that
+	// the age is not known: see unknownAge.
 	AsOf *time.Time `json:"asOf,omitzero"`
 
 	// Published is the last signed checkpoint (name, size and root hash) of the registry's transparency log. It is empty
@@ -250,8 +250,8 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// intactError reports a file that is undamaged, but from a newer release or of the wrong type. Its message does not say
-// "damaged". Like the error for any other unreadable stream, it unwraps to a *DamagedError.
+// intactError reports a file that is undamaged, but is from a newer release or has the wrong type. The error's message does not
+// say "damaged". It still unwraps to a *DamagedError, as all errors for unreadable streams do.
 type intactError struct{ cause *DamagedError }
 
 func (e intactError) Error() string { return e.cause.Detail }

@@ -19,14 +19,15 @@ type ReceiveLimits struct {
 	Reserve uint64 // bytes that must stay free, if the file system reports free space
 }
 
-// Receive reads an archive from r, to the end of r, and unpacks it to dir. That directory must not exist yet, but its parent must
-// exist. Only one receiver at a time may work on a dir.
+// Receive reads an archive from r until EOF, and unpacks it to dir. That directory must not exist yet, but its parent must exist.
+// Only one receiver at a time may work on a dir.
 //
 // When Receive returns nil, dir is complete and synced. After an error, dir does not exist. After a crash, dir is complete or
 // does not exist. Receive unpacks the files in dir + ".partial", and renames that directory at the end. If a crash leaves the
 // partial directory behind, the next Receive to dir removes it.
 //
-// The callback "progress" may be nil. It is called about once a mebibyte, with the bytes done and the size of the archive.
+// The callback "progress" may be nil. It is called after about every MiB, with the number of bytes done and the size of the
+// archive.
 //
 // The error is a *DamagedError if the stream is not a valid archive. Any other error wraps the error of r or of the disk, or says
 // that the limits were exceeded.
@@ -44,11 +45,11 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit ReceiveLimits, progress f
 	return rec.Finish()
 }
 
-// Receiver is the push form of Receive: the caller writes the archive to it, and then calls Finish or Abort. Not safe for
+// Receiver is the push form of Receive: the caller writes the archive to it, and then calls Finish or Abort. It is not safe for
 // concurrent use.
 //
-// It is a state machine. At any time it either copies the content of a file to disk, or collects a field: the prefix, the
-// header or a checksum. The handler of each complete field sets up the next step.
+// A Receiver is a state machine. At any time it either copies the content of a file to disk, or collects a field: the prefix, the
+// header or a checksum. When a field is complete, the field's handler sets up the next step.
 type Receiver struct {
 	fs           vfs.FS
 	dir, tempDir string // tempDir is renamed to dir, the destination

@@ -46,8 +46,9 @@ func (f *File) loadBounds() error {
 }
 
 // checkEnds checks that the first and the last entry are stored under their own indexes. Corruption of any other key breaks the
-// key order, which checkPages detects. But the first key can decrease, and the last key can increase, without breaking the order.
-// The content of these two entries is not checked until GetLog reads it, because the node may never need them.
+// key order, and checkPages detects that. But the first key can decrease, and the last key can increase, without breaking the
+// order. checkEnds does not check the content of these two entries, because the node may never need them. GetLog checks an
+// entry's content when it reads the entry.
 func (f *File) checkEnds() error {
 	b := f.bounds.Load()
 	for _, index := range []uint64{b.first, b.last} {
@@ -97,8 +98,8 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:
-		// Entries before the index ChecksumsFrom were written by an earlier release, and may have no checksum. For an entry
-		// without one, only the index is checked.
+		// Entries before the index ChecksumsFrom were written by an earlier release, and may have no checksum. If such an entry
+		// has no checksum, only its index is checked.
 		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().ChecksumsFrom
 		if !predatesChecksums || l.Index != index {
 			err = verifyEntry(l, index)

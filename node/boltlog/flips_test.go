@@ -149,8 +149,8 @@ func (c *corruptor) setByte(at int, to byte) {
 
 func (c *corruptor) flip(at, bit int) { c.setByte(at, c.whole[at]^1<<bit) }
 
-// A flipped bit in the log file is either detected or harmless. Bolt does not checksum its data pages, and a corrupt
-// entry that is applied later would make the node serve a wrong record, or none.
+// A flipped bit in the log file must be either detected or harmless. Bolt does not checksum its data pages. If the node applied a
+// corrupt entry, it would serve a wrong record, or lose a record.
 func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	t.Parallel()
 	flipBits(t, 5)
@@ -225,8 +225,8 @@ func TestZeroedElementCountIsDetected(t *testing.T) {
 	}
 }
 
-// One flipped bit can make a page reference point to an older version of the page, whose entries and values all have valid
-// checksums. Page numbers are unpredictable, so the test tries every page.
+// One flipped bit can make a page reference point to an older version of the page. All entries and values in that older version
+// have valid checksums. Page numbers are unpredictable, so the test tries every page.
 func TestCorruptPagePointerIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 1500)) // large enough that the values bucket gets its own page
@@ -310,8 +310,8 @@ func TestWritesFailAfterLastEntryIsLost(t *testing.T) {
 	}
 }
 
-// BenchmarkLogWrite measures the cost of this package's checks per append, compared with a bare BoltStore that writes no
-// freelist. Nothing is synced, because fsync would dominate the result.
+// BenchmarkLogWrite measures how much this package's checks add to the cost of an append. The baseline is a bare BoltStore that
+// writes no freelist. Nothing is synced, because fsync would dominate the result.
 func BenchmarkLogWrite(b *testing.B) {
 	type file interface {
 		raft.LogStore

@@ -87,7 +87,7 @@ func indexOf(key []byte) uint64 {
 }
 
 // migrate writes the record r into a file that is new, or was last written by an earlier release. It must not write a freelist.
-// If it wrote one and crashed before committing r, the freelist would make the file's old record look current.
+// If the process crashed after writing a freelist but before committing r, the file's old record would look current.
 func migrate(path string, o bbolt.Options, r *record) error {
 	b, err := r.encode()
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// releasedLog returns the path of a copy of a log file that release 2f6334b wrote. It holds the entries 3 to 6, and a vote for n2
-// in term 4.
+// releasedLog copies a log file that release 2f6334b wrote, and returns the path of the copy. The log holds the entries 3 to 6,
+// and a vote for n2 in term 4.
 func releasedLog(t *testing.T) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "raft.db")

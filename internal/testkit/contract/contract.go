@@ -47,7 +47,7 @@ func Read(t testing.TB, path string, pathTemplateFor func(path string) string) *
 }
 
 // ForbidUnknownProperties modifies a decoded OpenAPI file so that an object may have only the properties that its schema lists.
-// The published files allow unknown properties, because clients must ignore those that a later release adds.
+// The published files allow unknown properties, because a later release may add properties, and clients must ignore them.
 func ForbidUnknownProperties(spec any) {
 	switch spec := spec.(type) {
 	case []any:

@@ -257,8 +257,8 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 	}
 }
 
-// An operation's registry time is read between the first call and the first acknowledgement, from a clock that is at most 5 s
-// off. Other calls for the same operation do not matter.
+// An operation's registry time must lie between its first submission and its first acknowledgement. The registry's clock may be
+// off by at most 5 s. Other calls for the same operation do not matter.
 func TestRegistryTimeMustLieBetweenSubmitAndAck(t *testing.T) {
 	t.Parallel()
 	start := time.UnixMilli(1_800_000_000_000)

@@ -15,8 +15,8 @@ type Result struct {
 	Undecided bool
 }
 
-// Check checks the linearizability and freshness of one passport's history, whose calls have all ended. The timeout limits the
-// search for a linearization; 0 means no limit.
+// Check checks the linearizability and freshness of one passport's history. All calls in the history must have ended. The timeout
+// limits the search for a linearization; 0 means no limit.
 func Check(s *PassportHistory, timeout time.Duration) Result {
 	var v Result
 	ops := s.operations()

@@ -151,10 +151,10 @@ func (s *PassportHistory) operations() []porcupine.Operation {
 
 // The "open" method returns the indexes of the unknown-outcome writes that can affect the result. It omits writes that would only
 // lengthen the search:
-//   - If several calls sent the same operation, the earliest call represents them all, since it may take effect as late as any of
-//     the others.
-//   - If no read, conflict or acknowledgement reveals an operation or one of its successors, the operation is omitted. It can
-//     only have taken effect after everything else, which makes no difference.
+//   - If several calls sent the same operation, only the earliest call is kept. That call may take effect as late as any of the
+//     others.
+//   - An operation is omitted if neither it nor a successor appears in any read, conflict or acknowledgement. Such an operation
+//     can only have taken effect after all other calls, so it cannot change their results.
 func (s *PassportHistory) open() map[int]bool {
 	prev := map[registry.OpID]registry.OpID{}
 	for _, e := range s.Events {

@@ -13,8 +13,8 @@ import (
 // bufferBytes is how many bytes a writer can send before it has to wait for the reader.
 const bufferBytes = 64 << 10
 
-// resetDelay is how long writes still succeed after the peer has closed, as with TCP. It lets a client that is still sending its
-// request read the server's last response before its own write fails.
+// resetDelay is how long writes still succeed after the peer has closed, as with TCP. A server may respond and close while the
+// client is still sending its request. The delay lets the client read the response before a write fails.
 const resetDelay = time.Millisecond
 
 // pipe is one direction of a connection.

@@ -40,8 +40,8 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 	return ReadOKBody(c.Do(request))
 }
 
-// SumMetric sums the samples in a Prometheus text page whose lines begin with namePrefix and contain all the given substrings. The
-// second result reports whether any sample matched.
+// SumMetric sums the matching samples in a Prometheus text page. A sample matches if its line begins with namePrefix and contains
+// all the given substrings. The second result reports whether any sample matched.
 func SumMetric(metricsPage []byte, namePrefix string, substrings ...string) (sum float64, found bool) {
 	for line := range strings.Lines(string(metricsPage)) {
 		lacks := func(text string) bool { return !strings.Contains(line, text) }

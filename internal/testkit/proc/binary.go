@@ -32,8 +32,8 @@ type binary struct {
 	err  error
 }
 
-// DcannBinaryPath returns the path of this tree's dcann with the given build tags. The file is named dcann and is alone in its
-// directory. All tests in the process share it, so their TestMain must defer RemoveBinaries.
+// DcannBinaryPath returns the path of a dcann binary that is built from this tree with the given build tags. The file is named
+// "dcann" and is alone in its directory. All tests in the process share the binary, so TestMain must defer RemoveBinaries.
 func DcannBinaryPath(t testing.TB, buildTags ...string) string {
 	t.Helper()
 	list := strings.Join(buildTags, ",")

@@ -10,9 +10,9 @@ import (
 
 // startInGroup starts cmd in a new process group, and returns a function that kills the group.
 //
-// The group leader is a shell that reads from a pipe that only this process holds. When this process exits for any reason, the
-// pipe closes, and the shell kills the group. While the shell lives, the group's ID cannot be reused. Linux's parent-death signal
-// is not used, because it would miss grandchildren, and servers that change their user.
+// The group leader is a shell that reads from a pipe. Only this process holds the pipe's other end. When this process exits for
+// any reason, the pipe closes, and the shell kills the group. While the shell lives, the group's ID cannot be reused. Linux's
+// parent-death signal is not used, because it reaches neither grandchildren nor servers that change their user.
 func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	leader := exec.Command("/bin/sh", "-c", "trap '' HUP INT QUIT TERM USR1 WINCH; echo; read _; kill -s KILL 0")
 	leader.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
@@ -46,8 +46,8 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	return kill, nil
 }
 
-// RunCommandAtExit runs a command after this process exits, even by SIGKILL, unless cancel is called first. Use it to undo anything that
-// would keep a killed child from exiting, such as a frozen disk.
+// RunCommandAtExit runs a command after this process exits, even if SIGKILL ends the process. The returned function cancels the
+// command. Use RunCommandAtExit to undo anything that would keep a killed child from exiting, such as a frozen disk.
 func RunCommandAtExit(command ...string) (cancel func(), err error) {
 	waiter := exec.Command("/bin/sh", append([]string{"-c", `read _; exec "$@"`, "sh"}, command...)...)
 	// Give the waiter its own process group, so that it survives a signal to the caller's group.

@@ -9,8 +9,8 @@ import (
 // tailBytes is how much of a process's output is shown when a test fails.
 const tailBytes = 6000
 
-// newLog returns an unlinked temporary file, so a killed test leaves nothing behind. With a pipe instead of a file, waiting for a
-// process would also wait for every descendant that inherited the pipe.
+// newLog returns a temporary file for a process's output. The file is unlinked, so a killed test leaves nothing behind. With a
+// pipe instead of a file, waiting for a process would also wait for every descendant that inherited the pipe.
 func newLog() (*os.File, error) {
 	log, err := os.CreateTemp("", "dcann-log-")
 	if err == nil {

@@ -1,6 +1,6 @@
-// Package rogue simulates a malicious registry for tests. The registry holds the checkpoint key and, unlike a real node, writes
-// whatever a test asks for into its log and its map. The scenarios in scripts/e2e/lies use this package, as do the tests of the
-// resolver, witness and auditor. It panics on errors that only a faulty test can cause.
+// Package rogue simulates a malicious registry for tests. The registry holds the checkpoint key. Unlike a real node, it lets a
+// test write anything into the log and the map. The scenarios in scripts/e2e/lies use this package, as do the tests of the
+// resolver, witness and auditor. The package panics on errors that only a faulty test can cause.
 package rogue
 
 import (

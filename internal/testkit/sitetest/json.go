@@ -23,8 +23,8 @@ func (s *Site) DecodeJSONValues(text string) (values []any) {
 }
 
 // ExpectJSONSuperset fails the test unless the JSON value "after" contains everything in "before". Objects may gain members. The
-// JSON-LD context is ignored, because it comes from the program and not from stored data. A strand in a stored sample may have a
-// single "endpoint". In "after", that endpoint must be among the strand's "endpoints".
+// JSON-LD context is ignored, because it comes from the program and not from stored data. If a strand in "before" has a single
+// "endpoint", the same strand in "after" must list that URL among its "endpoints".
 func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 	s.T.Helper()
 	switch was := before.(type) {

@@ -42,8 +42,8 @@ func (s *Site) StartSingleNode() (url string) {
 	return url
 }
 
-// StartDevNode starts a --dev node for the country xz, with its data in the directory "registry". It directs all commands to that
-// node, and makes them verify with trust.txt.
+// StartDevNode starts a node with --dev for the country "xz", with its data in the directory "registry". The site's later
+// commands use that node, and verify its responses with trust.txt.
 func (s *Site) StartDevNode() (node *Process, address string) {
 	s.T.Helper()
 	address = s.FreeAddressOn("127.0.0.1")

@@ -68,8 +68,9 @@ func (p *Process) start(args []string) {
 	p.Process = run
 }
 
-// StartAndAwaitReady starts the server, and returns its URL as soon as it has written its ready file. It polls at a short, fixed
-// interval, because benchmarks use it to time a restart. There is no timeout, since a large store may take long to open.
+// StartAndAwaitReady starts the server, and returns its URL as soon as the server has written its ready file. Benchmarks use this
+// method to time a restart, so it polls at a short, fixed interval. There is no timeout, since a large store may take long to
+// open.
 func (p *Process) StartAndAwaitReady() (url string) {
 	s := p.site
 	s.T.Helper()

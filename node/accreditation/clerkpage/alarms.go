@@ -15,7 +15,7 @@ import (
 // Alarm returns the clerks' last decision on an application if the registry's status contradicts it. Otherwise it returns nil.
 func (r *row) Alarm() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
-// unapproved looks for an application that is accredited in the registry, although the clerks' last decision on it was not an
+// unapproved detects an application that is accredited in the registry, although the clerks' last decision on it was not an
 // approval. The method returns that decision, or nil. An approval covers the whole record, so decisions older than an approval
 // are ignored.
 func (r *row) unapproved() *note {
@@ -37,8 +37,9 @@ func (r *row) unapproved() *note {
 	return nil
 }
 
-// overruled returns the clerks' last decision if the registry has applied an earlier decision instead, from a submitted file. The
-// earlier decision can be a decline. It can also be an approval that gives a different answer to whether the owner has changed.
+// overruled returns the clerks' last decision if a submitted file has put an earlier decision into effect instead. The earlier
+// decision can be a decline. It can also be an approval that disagrees with the last decision about whether the owner has
+// changed.
 func (r *row) overruled() *note {
 	if len(r.Notes) == 0 {
 		return nil
@@ -69,8 +70,8 @@ func (r *row) isDeclined() bool {
 }
 
 // setNotes attaches notes to the row. If the registry shows a decline that contradicts the clerks' last decision, setNotes puts
-// the application back into the queue. The application stays there until the clerks have also declined it, and no downloaded file
-// has a different decision on it.
+// the application back into the queue. The application leaves the queue when two conditions hold: the clerks have also declined
+// it, and no downloaded file has a different decision on it.
 func (r *row) setNotes(all []note) {
 	r.Notes = all
 	if r.Waits != "" || !r.isDeclined() || len(all) == 0 {

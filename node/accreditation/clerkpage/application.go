@@ -142,8 +142,8 @@ func (d *Server) showUnsaved(w http.ResponseWriter, r *http.Request, why error) 
 	return show(w, status, "unsaved", title, content)
 }
 
-// decide handles the application's form: it saves a decision, or only rechecks the domain. If it does not save, the response
-// shows the typed note, so that the note is not lost.
+// decide handles the application's form. It either saves a decision, or only rechecks the domain. If no decision is saved, the
+// response shows the clerk's typed note again, so that the note is not lost.
 func (d *Server) decide(w http.ResponseWriter, r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return err

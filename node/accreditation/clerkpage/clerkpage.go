@@ -1,11 +1,11 @@
-// Package clerkpage serves the web page of "dcann org desk", on which a clerk decides applications for accreditation. It holds no
-// key and writes nothing to the registry. Its pages use no JavaScript.
+// Package clerkpage serves the web page of "dcann org desk", on which a clerk decides applications for accreditation. The package
+// holds no key and writes nothing to the registry. Its pages use no JavaScript.
 //
-// It searches for look-alikes in a cached list of all organisations, plus the applications that were opened since that list was
-// read. When the decision file is downloaded, its decisions are checked against a fresh list, so the signer is warned of any
+// The search for look-alikes uses a cached list of all organisations, plus the applications that were opened since that list was
+// read. When the decision file is downloaded, its decisions are checked against a fresh list. The signer is thus warned of any
 // look-alike that the clerk could not see.
 //
-// Every path begins with a secret token. A cookie would be unsafe, because a browser sends it to all ports of this machine.
+// Every path begins with a secret token. A cookie would be unsafe, because a browser sends a cookie to all ports of this machine.
 //
 // The tests are in the parent directory, as desk*_test.go.
 package clerkpage

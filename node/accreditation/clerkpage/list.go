@@ -21,8 +21,8 @@ type row struct {
 	reopened bool // true if the organisation was declined in the registry, but is back in the queue; see setNotes
 }
 
-// Decided returns the newest note if it applies to the current application. Otherwise, if the organisation is not in the queue,
-// it returns the note from Alarm. In all other cases it returns a note with an empty verdict.
+// Decided returns the newest note if that note applies to the current application. If it does not apply and the organisation is
+// not in the queue, Decided returns the note from Alarm. In all other cases it returns a note with an empty verdict.
 func (r *row) Decided() note {
 	if len(r.Notes) > 0 && r.Notes[0].appliesTo(&r.Entry) {
 		return r.Notes[0]
