@@ -67,7 +67,7 @@ func ParseAsk(signedRequest []byte) (*Ask, error) {
 	return a, nil
 }
 
-// Check returns nil if the given country's registry may serve the Ask at the time now. issuerRecord is the current record of
+// Check returns nil if the given country's registry may serve the Ask at the given time. issuerRecord is the current record of
 // a.Iss; only its Rotation field is used. The error's kind is Invalid or Forbidden.
 func (a *Ask) Check(servingCountry Country, now Millis, issuerRecord *Record) error {
 	skew := int64(askSkew / time.Second)

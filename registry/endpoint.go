@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// protocolPattern matches an absolute URI (RFC 3986). After the scheme, it checks only the character set. It is compiled lazily,
-// because compiling takes 4 ms and most programs never need it.
+// protocolPattern matches an absolute URI (RFC 3986). After the scheme, it checks only the character set. The pattern is compiled
+// lazily, because compiling takes 4 ms and most programs never use the pattern.
 var protocolPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[a-z][a-z0-9+.-]{0,63}:[A-Za-z0-9._~:/?#\[\]@!$&'()*+,;=%-]{1,255}$`)
 })
@@ -44,7 +44,7 @@ func (r *Record) checkEndpoints() error {
 }
 
 // OnLocalhost reports whether the record has the domain localhost:PORT, or an endpoint at http://localhost:PORT/. Both are
-// accessed over plain HTTP, and are allowed only in test countries, which have user-assigned codes.
+// accessed over plain HTTP, and are allowed only in test countries. A test country is one with a user-assigned country code.
 func (r *Record) OnLocalhost() bool {
 	return isLocalhost(r.Domain) ||
 		slices.ContainsFunc(r.Endpoints, func(e Endpoint) bool { return strings.HasPrefix(e.URL, "http://") })

@@ -10,7 +10,7 @@ import (
 )
 
 // Kind classifies an error. A Kind is itself an error, so that callers can use errors.Is(err, kind). A Kind is also the code in
-// an HTTP problem document, so client and server see the same one. Package registry/wire maps kinds to HTTP statuses.
+// an HTTP problem document, so client and server see the same Kind. Package registry/wire maps kinds to HTTP statuses.
 type Kind = jws.Kind
 
 // The kinds of error.
@@ -47,8 +47,8 @@ type Error struct {
 	// RetryAfter says when to try again after a Quota or Unavailable error. It is 0 if that is unknown.
 	RetryAfter time.Duration
 
-	// If a request's cursor is not in the registry's history, as after a restore, the Conflict error sets After or MinIndex. The
-	// value is the wire.Cursor to use instead, as text.
+	// A request's cursor may be missing from the registry's history, for example after a restore. The Conflict error then has
+	// After or MinIndex set. The value is the text of the wire.Cursor that the client should use instead.
 	After    string // for an event stream: the client must discard all events after this cursor, and resume from it
 	MinIndex string // for the min_index parameter: the writes after this index are lost
 

@@ -95,8 +95,8 @@ func FuzzPayload(f *testing.F) {
 	})
 }
 
-// A parsed disclosure keeps its text and digest. The seeds are the disclosures in the test histories, which are the parts of an
-// operation's SD-JWT that contain no dot.
+// A parsed disclosure keeps its text and digest. The seeds are the disclosures in the test histories. In an operation's SD-JWT,
+// the disclosures are the parts that contain no dot.
 func FuzzParseDisclosure(f *testing.F) {
 	seen := map[string]bool{}
 	forEachHistoryStep(f, func(_ history, st step) {

@@ -2,8 +2,9 @@ package registry
 
 import "fmt"
 
-// Home returns the country in which a record is currently registered. The rules have no other source for that country. A nil Home
-// assumes that each record is still in the country where it was created, whose code is part of the record's identifier.
+// Home returns the country in which a record is currently registered. The rules in this package learn that country only from
+// Home. A nil Home assumes that each record is still in the country where it was created. That country's code is part of the
+// record's identifier.
 type Home func(ID) Country
 
 // Of returns the country in which record id is currently registered. h may be nil.

@@ -33,8 +33,8 @@ func (c Country) UserAssigned() bool {
 	return c >= "xa" && c <= "xz" && c != "xk"
 }
 
-// OpID names an operation or another signed object: "b" and 55 characters of base32. It is a hash of the JWS signing input,
-// without the signature, so a second valid signature over the same content has the same OpID.
+// OpID names an operation or another signed object: "b" and 55 characters of base32. It is a hash of the JWS signing input, which
+// excludes the signature. The same content therefore keeps its OpID if it is signed again.
 type OpID string
 
 // ParseOpID accepts only the canonical form. The error's kind is Invalid.

@@ -9,7 +9,7 @@ import (
 
 const (
 	// retirementLag is how long another country or a gate may take to learn that a key was retired. A proof is valid for 5
-	// minutes, and the rest allows for clock skew.
+	// minutes, and the other 5 minutes allow for clock skew.
 	retirementLag = 10 * time.Minute
 
 	// widestSkew is the largest difference between iat and the registry's clock that any policy may allow.
@@ -26,8 +26,8 @@ type KeySpan struct {
 	Key  jws.Multikey `json:"key"`
 	From Millis       `json:"from"` // the registry time at which the key was first listed
 
-	// Until is the registry time at which the key was retired, or 0 while it is in use. For a stolen key, Until is the declared
-	// time of the theft, or 0 if all the key's signatures are void.
+	// Until is the registry time at which the key was retired, or 0 while the key is in use. For a stolen key, Until is the
+	// declared time of the theft, or 0 if all the key's signatures are void.
 	Until  Millis `json:"until,omitzero"`
 	Stolen bool   `json:"stolen,omitzero"`
 }
@@ -119,7 +119,7 @@ func (r *Replay) Keyring() Keyring {
 	return ring
 }
 
-// At returns the keys that may have signed a message with the given date. The date is the one that the signer states, as in a
+// At returns the keys that may have signed a message at signedAt. That time is the signer's own claim, such as the date in a
 // receipt.
 func (ring Keyring) At(signedAt time.Time) Keyring {
 	at := MillisOf(signedAt)
@@ -141,8 +141,8 @@ func (s KeySpan) validBetween(latest, earliest Millis) bool {
 type Logged struct {
 	Time   Millis
 	Abroad bool // the provider is foreign, so the proof of its keys may have been minutes old
-	// Carried is true if the statement was imported when the passport moved. Time is then the time of the arrival, so only the
-	// statement's iat says when it was signed.
+	// Carried is true if the statement was imported when the passport moved. The Time field then holds the time of the arrival,
+	// so only the statement's iat says when the statement was signed.
 	Carried bool
 }
 

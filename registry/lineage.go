@@ -31,8 +31,8 @@ type Lineage struct {
 	Created Millis
 	Updated Millis // registry time of the head
 
-	// RecordSeq is the seq of the operation that contains the current record. That is the head or, if the head is a deactivation,
-	// the operation before the head. An erased record has no current record.
+	// RecordSeq is the seq of the operation that contains the current record. That operation is normally the head. If the head is
+	// a deactivation, it is the operation before the head. An erased record has no current record.
 	RecordSeq uint64
 
 	// Stack holds the operations that have not been undone, oldest first, without the create operation. Applying an operation
@@ -59,8 +59,8 @@ type EffectiveOperation struct {
 	Base   uint64
 	Strong bool // the base record's strongest rotation key signed the operation, so it cannot be undone
 
-	// First is the strongest rotation key of the base, or empty if Strong is set. No key outranks First, so this operation cannot
-	// be undone once First has signed a later operation on the stack.
+	// First is the strongest rotation key of the base record, or empty if Strong is set. No key outranks that key. Once it has
+	// signed a later operation on the stack, this operation can therefore no longer be undone.
 	First jws.Multikey
 }
 
@@ -200,7 +200,7 @@ func (l *Lineage) checkContinuation(op *Operation) error {
 }
 
 // extend checks that op's signer is authorised, and returns the lineage after op. It also returns the record that op is based on.
-// This is normally the current record. For a recovery, it is the record before the undone operations.
+// The base is normally the current record. For a recovery, the base is the record before the undone operations.
 func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err error) {
 	if op.Act == Erase {
 		v.op = op
@@ -313,8 +313,9 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 	return nil
 }
 
-// FinalAt returns the last millisecond at which a stronger key can still undo an operation of the record, or false if no
-// operation can be undone. The time may be in the past, so callers should display it only if it is ahead of their clock.
+// FinalAt returns the last millisecond at which a stronger key can still undo an operation of the record. The second result is
+// false if no operation can be undone. The time may be in the past, so callers should display it only if it is ahead of their
+// clock.
 func (l *Lineage) FinalAt(recoveryWindow time.Duration) (Millis, bool) {
 	for s := range l.outranked() {
 		return s.Time.Add(recoveryWindow), true
@@ -346,8 +347,8 @@ func (l *Lineage) OldestUndoable(now Millis, recoveryWindow time.Duration) (olde
 }
 
 // outranked yields the operations on the stack that some key could undo, newest first. It ignores the recovery window. Undoing an
-// operation also undoes all later ones. An operation therefore cannot be undone if the strongest key of its base record has
-// signed it or any later operation.
+// operation also undoes all later ones. An operation therefore cannot be undone if it, or any later operation, was signed with
+// the strongest key of its base record.
 func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	return func(yield func(*EffectiveOperation) bool) {
 		var signers []jws.Multikey // the signers of this and all later operations
@@ -365,7 +366,7 @@ func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 
 // checkAgainstState runs the checks that need the stored state. The record's kind must not change, retirement times must match
 // the base record, and strand IDs must be unique, including among the stored disclosures. Call checkAgainstState only after the
-// signature check, or anybody could learn from the errors what the registry stores.
+// signature check, because its errors would reveal to anybody what the registry stores.
 func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error {
 	if op.Record == nil {
 		return nil
@@ -398,9 +399,9 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	return nil
 }
 
-// checkRetired checks that no key's retirement time is in the future or differs from its retirement time in the base record. The
-// argument "before" is the base record, and is nil for a create operation. For a recovery, the base is the record that preceded
-// the undone operations, so that a thief cannot retire the holder's keys permanently.
+// checkRetired checks the keys' retirement times. A retirement time must not be in the future, and must not change once the base
+// record has it. The argument "before" is the base record, and is nil for a create operation. For a recovery, the base is the
+// record that preceded the undone operations, so that a thief cannot retire the holder's keys permanently.
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {
@@ -423,8 +424,9 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 	return nil
 }
 
-// checkIat compares iat with the leader's clock. If clock is 0, it uses the registry time (now) instead. The leader's clock is
-// preferred because registry time can stay ahead long after a leader's clock ran fast.
+// checkIat compares iat with the leader's clock. If the clock argument is 0, checkIat uses the registry time (now) instead. The
+// leader's clock is preferred because a fast clock pushes registry time ahead, and registry time can stay ahead long after the
+// clock is corrected.
 func checkIat(iat int64, clock, now Millis, p *Policy) error {
 	if clock == 0 {
 		clock = now

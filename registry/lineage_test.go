@@ -9,8 +9,8 @@ import (
 // operations of a weaker one with a recovery (the act Recover). The single letter passed to mustApply and wantRefused is the key
 // that signs. The "" passed to wantRefused accepts any error text.
 
-// A recovery can restore keys that a thief has retired, because the recovery's record is checked against the record before the
-// theft. If it were checked against the thief's record, the keys would have to stay retired.
+// A recovery can restore keys that a thief has retired, because the record in the recovery is checked against the record from
+// before the theft. A check against the thief's record would force the keys to stay retired.
 func TestRecoveryReinstatesRetiredKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

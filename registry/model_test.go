@@ -270,8 +270,8 @@ func (r *modelRecord) push(op *modelOp) {
 	r.dropUnreferenced(op.time)
 }
 
-// refundQuota stops counting the undone operation, and all later ones, towards the quotas. Only three recoveries a day get such a
-// refund, or six if the recovery leaves no operation undoable.
+// refundQuota exempts the undone operation and all later ones from the quotas. At most three recoveries a day get such a refund.
+// The limit is six for a recovery after which no operation can be undone.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {

@@ -74,8 +74,8 @@ func (h Home) After(movedRecord *Lineage) Home {
 	}
 }
 
-// movesAfter returns the value of l.Moves after op. It drops a pending transfer, because the only operation that can follow a
-// transfer is a recovery that undoes it.
+// movesAfter returns the value of l.Moves after op. A pending transfer is dropped from the result, because the only operation
+// that can follow a transfer is a recovery that undoes the transfer.
 func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	switch moves := l.closedMoves(); {
 	case op.Act != Transfer:
@@ -130,8 +130,8 @@ func (c ArrivalContent) Sign(signer jws.Signer) (jws.Message, error) {
 	return signStatement(signer, string(signer.Public().Multikey()), TypArrival, c)
 }
 
-// Arrival is a holder's request that the destination registry accept a passport that the source registry has closed. An Arrival
-// is well-formed and immutable. Its signature is unverified until CheckSigner succeeds.
+// Arrival is a holder's request to the destination registry to accept a passport. The source registry must already have closed
+// the passport. An Arrival is well-formed and immutable. Its signature is unverified until CheckSigner succeeds.
 type Arrival struct {
 	Statement
 	ArrivalContent
@@ -236,8 +236,8 @@ type Step struct {
 	Country Country
 	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
 	Seq     uint64    // seq of the operation, or of the move's transfer
-	// Move is an index in Lineage.Moves. If the step is part of a move, it identifies that move. If the step is an operation, it
-	// identifies the next move.
+	// Move is an index in Lineage.Moves. If the step is part of a move, the index refers to that move. If the step is an
+	// operation, the index refers to the next move.
 	Move int
 }
 

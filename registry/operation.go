@@ -53,10 +53,10 @@ type Operation struct {
 }
 
 // ParseOperation checks the size, form and signature of an SD-JWT <JWS>~<disclosure>~…~ (RFC 9901). This is the expensive part of
-// a write, so call it before taking any lock. It does no I/O.
+// a write, so call it before taking any lock. It does no I/O. The error's kind is TooLarge or Invalid.
 //
-// ParseOperation returns no error for a bad signature. Lineage.Check reports it later, because registry/FORMAT.md gives other
-// errors precedence. The error's kind is TooLarge or Invalid.
+// ParseOperation returns no error for a bad signature. Lineage.Check reports the bad signature later, because registry/FORMAT.md
+// gives other errors precedence.
 func ParseOperation(raw []byte) (*Operation, error) { return parseOperation(raw, parseMultikey) }
 
 // parseOperation is like ParseOperation, but uses the given function to parse public keys.

@@ -49,8 +49,8 @@ type StatusEnv struct {
 	Policy  *Policy
 	Lineage *Lineage // the lineage of the statement's subject; nil if there is no such record
 	InForce *Record
-	// Named looks up one of the subject's operations, and returns its seq and its record, which may be nil. The error's kind is
-	// NotFound if the subject has no such operation.
+	// Named looks up one of the subject's operations, and returns the operation's seq and record. The record may be nil. The
+	// error's kind is NotFound if the subject has no such operation.
 	Named func(OpID) (seq uint64, r *Record, err error)
 }
 

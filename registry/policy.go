@@ -50,8 +50,8 @@ func DefaultPolicy(country Country) Policy {
 // Window returns the recovery window: how long an operation can be undone.
 func (p *Policy) Window() time.Duration { return time.Duration(p.RecoveryWindow) * time.Second }
 
-// Restricts reports whether accreditationKey is restricted, meaning that it is also listed in Service. A registry does not
-// let such a key revoke an organisation, raise an organisation's epoch or sign a policy. Verifiers treat it like any other
+// Restricts reports whether accreditationKey is restricted, meaning that it is also listed in Service. A registry does not let
+// such a key revoke an organisation, raise an organisation's epoch or sign a policy. Verifiers treat such a key like any other
 // accreditation key.
 //
 // If all accreditation keys are listed in Service, none is restricted, because otherwise nobody could sign the next policy.
@@ -63,7 +63,7 @@ func (p *Policy) Restricts(accreditationKey jws.Multikey) bool {
 }
 
 // Sign returns p as a signed statement. signer must be an accreditation key of the current policy, or of p itself if p is the
-// first policy. The error is either signer's, or has the kind Invalid.
+// first policy. An error either comes from signer, or has the kind Invalid.
 func (p *Policy) Sign(signer jws.Signer) (jws.Message, error) {
 	if err := p.check(); err != nil {
 		return jws.Message{}, err
@@ -105,9 +105,12 @@ func ParseSignedPolicy(raw []byte) (*SignedPolicy, error) {
 	return p, nil
 }
 
-// Check checks that p may replace current, and that its signature is valid. current is nil for the first policy. The error's kind
-// is Conflict (p is not the next version), Forbidden (the signer is not an accreditation key of current, the country would
-// change, or the recovery window would be shorter), Invalid or BadSignature.
+// Check checks that p may replace the current policy, and that p's signature is valid. The argument "current" is nil for the
+// first policy. The error's kind is:
+//   - Conflict if p is not the next version;
+//   - Forbidden if the signer is not an accreditation key of the current policy, the country would change, or the recovery window
+//     would be shorter;
+//   - Invalid or BadSignature otherwise.
 func (p *SignedPolicy) Check(current *Policy) error {
 	if err := p.follows(current, p.Signer); err != nil {
 		return err
@@ -115,9 +118,9 @@ func (p *SignedPolicy) Check(current *Policy) error {
 	return p.signature
 }
 
-// CheckSuccession is like Check, for the first policy of a new operator whom the root zone's board has appointed. The signer must
-// be one of p's own accreditation keys, not one of the current policy's. The caller must check that the board has named the
-// signer.
+// CheckSuccession is like Check, for the first policy of a new operator. The root zone's board appoints such an operator. The
+// signer must be one of p's own accreditation keys, rather than a key of the current policy. The caller must check that the board
+// has named the signer.
 func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 	given := *current
 	given.Accreditation = p.Accreditation
@@ -125,8 +128,9 @@ func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 }
 
 // CheckAgain checks a resubmission of a policy that was accepted earlier. It verifies the signature, because p.Name is a hash of
-// the content only. It does not check the signer, which was authorised when the policy was accepted. The error's kind is Invalid,
-// BadSignature, or Conflict if p.Version differs from currentVersion, the version of the current policy.
+// the content only. It does not check the signer, which was authorised when the policy was accepted. The error's kind is Conflict
+// if p.Version differs from currentVersion, which is the version of the current policy. Other errors have the kind Invalid or
+// BadSignature.
 func (p *SignedPolicy) CheckAgain(currentVersion uint64) error {
 	if p.signature == nil && p.Version != currentVersion {
 		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force; "+
@@ -213,6 +217,6 @@ func (p *Policy) check() error {
 // operations of a record can be undoable at once. The limit is needed because the record's database row lists them all.
 const MaxUndoable = 3000
 
-// MaxPerDay is the highest daily quota that a policy may set. It is limited because a record's database row stores the time of
-// each operation in the last 24 hours.
+// MaxPerDay is the highest daily quota that a policy may set. The limit is needed because a record's database row stores the time
+// of each operation in the last 24 hours.
 const MaxPerDay = 1000

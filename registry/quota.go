@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// refundsPerDay is how many recoveries per day refund the quota of the operations that they undo. Without a limit, two keys could
-// grow a history indefinitely. The limit is doubled if the recovery leaves no operation undoable, because a thief cannot sign
-// such a recovery.
+// refundsPerDay is how many recoveries a day can refund quota. A refund means that the undone operations no longer count. Without
+// a limit, the holder of two keys could grow a history indefinitely. The limit is doubled for a recovery that leaves no operation
+// undoable, because a thief cannot sign such a recovery.
 const refundsPerDay = 3
 
 // Counted is an element of Lineage.Recent: an operation that counts towards quotas, or a recovery that has refunded quota.
@@ -21,8 +21,8 @@ type Counted struct {
 }
 
 // count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. A recovery is exempt, because the number of
-// recoveries in a row is already limited: only a key stronger than its signer can undo one. An erasure is exempt, because nothing
-// can follow it.
+// recoveries in a row is already limited: undoing a recovery takes a stronger key than the one that signed it. An erasure is
+// exempt, because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
 	l.Recent = slices.DeleteFunc(l.Recent, func(c Counted) bool { return c.Time.Add(day) <= env.Now })
@@ -56,8 +56,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund refunds the quota used by the operations at or after the time "since". All of them have been undone, by the current
-// recovery or an earlier one. l is the lineage after the current recovery.
+// refund refunds the quota used by the operations at or after the time "since". All these operations have been undone, by the
+// current recovery or an earlier one. l is the lineage after the current recovery.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {
@@ -86,8 +86,8 @@ func (l *Lineage) refund(since Millis, env Env) {
 	l.Recent = append(kept, Counted{Time: env.Now, Act: Recover})
 }
 
-// wait returns the time until the number of operations in the last period falls below limit, or 0 if it is already below. It
-// considers only the operations that the counts function selects.
+// wait returns the time until the number of operations in the last period falls below limit. The result is 0 if the number is
+// already below limit. Only operations for which the "counts" function returns true are counted.
 func (l *Lineage) wait(now Millis, period time.Duration, limit int, counts func(Counted) bool) time.Duration {
 	seen := 0
 	for _, c := range slices.Backward(l.Recent) {

@@ -36,8 +36,8 @@ func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	return uint64(i), r.operations[i].Operation.Record, nil
 }
 
-// ApplyAcceptance validates the acceptance a by the rules in registry/DESIGN.md, and applies it. providerHistory belongs to the
-// provider that signed it, and must not be nil. On error, r is unchanged, and the error has one of the kinds that
+// ApplyAcceptance validates an acceptance by the rules in registry/DESIGN.md, and applies it. providerHistory is the history of
+// the provider that signed the acceptance, and must not be nil. On error, r is unchanged, and the error has one of the kinds that
 // AcceptanceState.Check lists.
 func (r *Replay) ApplyAcceptance(a *Acceptance, providerHistory *Replay, now Millis) (Outcome, error) {
 	if err := r.home.After(r.lineage).Check(a.Sub, r.policy.Country); err != nil {

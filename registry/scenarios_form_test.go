@@ -42,7 +42,7 @@ func scenarios() map[string]scenario {
 }
 
 // wantEditsInvalid tests edits to the payload of a create operation for r. The pairs argument alternates old and new text. For
-// each pair, it makes the replacement, signs the result, and expects an Invalid error.
+// each pair, wantEditsInvalid makes the replacement, signs the result, and expects an Invalid error.
 func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 	s.Helper()
 	for i := 0; i < len(pairs); i += 2 {

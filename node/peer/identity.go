@@ -135,8 +135,8 @@ func (m *Mesh) loadFirstIdentity() error {
 // files have changed again. While a file cannot be read, each call returns an error. If rejected files become valid later, for
 // example because a validity period begins, Reload accepts them then.
 //
-// Reload should be called every few seconds, because it also closes each connection whose peer has a certificate that has expired
-// or whose CA was removed. Safe for concurrent use.
+// Reload also closes a connection if the peer's certificate has expired, or if that certificate's CA was removed. Reload should
+// therefore be called every few seconds. Safe for concurrent use.
 func (m *Mesh) Reload() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()

@@ -90,8 +90,8 @@ func (l *layer) Close() error {
 	return nil
 }
 
-// Addr returns the layer's address as NAME=HOST:PORT (see RaftAddress), because Raft advertises it to other nodes. The host is
-// the bound address, which other nodes may be unable to reach, such as 0.0.0.0.
+// Addr returns the layer's address as NAME=HOST:PORT (see RaftAddress), because Raft advertises it to other nodes. HOST is the
+// bound address. Other nodes may be unable to reach that address, for example if it is 0.0.0.0.
 func (l *layer) Addr() net.Addr { return address(RaftAddress(l.mesh.config.Name, l.mesh.Addr())) }
 
 // address is a net.Addr of the form NAME=HOST:PORT.

@@ -228,8 +228,8 @@ func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, evicted *link, err e
 	return l, evicted, nil
 }
 
-// assign moves an authenticated connection to the layer of kind k. If that layer is not open, assign returns an error
-// together with a channel, which is closed when the next layer opens. The caller may wait on it and try again.
+// assign moves an authenticated connection to the layer of kind k. If that layer is not open, assign returns an error and a
+// channel. The channel is closed when the next layer opens, so the caller may wait for that and try again.
 func (m *Mesh) assign(l *link, k kind) (to *layer, opened <-chan struct{}, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 
 // pendingConns tracks the accepted connections that have not yet authenticated as a member. Metrics call them strangers. Their
 // number is limited. A new connection always gets a slot: if none is free, the oldest connection of the largest group is evicted.
-// So idle connections cannot lock a member out, whether they come from one address or from many.
+// An attacker therefore cannot lock a member out by filling the slots with idle connections, from one address or from many.
 //
 // The connections are grouped at three nested levels, which are compared in this order:
 //

@@ -42,8 +42,8 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	}
 }
 
-// outsiderGrace is how long calls from a non-member with a valid certificate are logged at INFO before they become warnings. Such
-// calls are normal from a new node that has not joined yet, and from a removed node that is still running.
+// outsiderGrace applies to a non-member that has a valid certificate. Its calls are logged at INFO for this long, and then as
+// warnings. Such calls are normal from a new node that has not joined yet, and from a removed node that is still running.
 const outsiderGrace = 10 * time.Minute
 
 // routineRefusal marks a rejection that is logged at INFO: a non-member's call within outsiderGrace, or a peer that hung up.

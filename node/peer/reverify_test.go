@@ -11,8 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Rotating the CA closes the connections that were made with a stolen key. They would otherwise keep working. The rotation
-// follows the operator's guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting the first CA.
+// Rotating the CA must close the connections that were made with a stolen key, because an open connection needs no new handshake.
+// The rotation follows the operator's guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting
+// the first CA.
 func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -110,7 +110,7 @@ func (a *ServerArchives) Write() error {
 }
 
 // packServer returns a server's tar archive. File owners are given by name, because user IDs differ between machines. The archive
-// has no directory entries, so that the directories which the OS packages created keep their owners and modes.
+// has no directory entries. The OS packages create the directories, and unpacking must not change their owners or modes.
 func packServer(env Dependencies, dir string, server Server) ([]byte, error) {
 	var archive bytes.Buffer
 	settings, failure := server.settings()

@@ -26,8 +26,8 @@ const (
 	backupFlags = settingsDir + "backup.env"
 )
 
-// Server is one machine of a country. Each runs a node, an auditor and a resolver. Each has its own auditor because clients
-// require an auditor's cosignature. With a single auditor, one machine's outage would stop all new proofs.
+// Server is one machine of a country. Each machine runs a node, an auditor and a resolver. Clients require an auditor's
+// cosignature, so if only one machine ran an auditor, an outage of that machine would stop all new proofs.
 type Server struct {
 	Node
 	Domain string

@@ -104,8 +104,8 @@ func splitSetting(text string) (name, value string, ok bool) {
 
 var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 
-// readWitnesses reads a trust file, and adds the line for the registry's own log if it is missing. The operator cannot write that
-// line in advance, because it contains the new registry's key.
+// readWitnesses reads a trust file. If the file has no line for the registry's own log, readWitnesses adds one. The operator
+// cannot write that line in advance, because the line contains the new registry's key.
 func (d *ClusterDir) readWitnesses(path string) ([]byte, error) {
 	text, err := input.TrustFile(path)
 	if err != nil {
@@ -174,8 +174,8 @@ func sameCertificate(a, b node.Config) bool {
 	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
 }
 
-// take inherits one of a member's settings whose value is a file path. If the file is in the member's directory, the new node
-// gets a copy of it. Any other path is kept as it is, and is expected to exist on each node's machine.
+// take inherits a file path setting from member m. If the file is in the member's directory, the new node gets a copy of the
+// file. Any other path is kept as it is, and is expected to exist on each node's machine.
 func (x *extras) take(m member, name, path string) {
 	if path == "" {
 		return

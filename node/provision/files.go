@@ -18,8 +18,8 @@ import (
 )
 
 // writeTree creates a directory from tree, which maps relative paths to file contents. Secret files get mode 0600, and the others
-// 0644 less the umask. The tree is written beside dir, and renamed once it is on disk, so after a crash it is either complete or
-// absent.
+// 0644 minus the umask. The files are written to a temporary directory beside dir, which is renamed once it is on disk. After a
+// crash, dir is therefore either complete or absent.
 func writeTree(dir string, tree map[string][]byte) (err error) {
 	parent := filepath.Dir(dir)
 	if err := os.MkdirAll(parent, 0o755); err != nil {
@@ -55,8 +55,8 @@ func writeTree(dir string, tree map[string][]byte) (err error) {
 	return durable.Rename(tmp, dir)
 }
 
-// replaceFile writes a file atomically. If it replaces a file, it preserves the owner, the group and group read permission,
-// because root may renew files that the node's user must read.
+// replaceFile writes a file atomically. If the file already exists, its owner, its group and its group read permission are
+// preserved, because root may renew files that the node's user must read.
 func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	tmp, err := os.MkdirTemp(filepath.Dir(path), "."+filepath.Base(path)+".new-*")
 	if err != nil {
@@ -76,8 +76,8 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	return durable.Rename(written, path)
 }
 
-// keepAccess gives the file at path the owner, group and permission bits of the old file. It drops any permission that is not in
-// mode, except group read.
+// keepAccess gives the file at path the owner, group and permission bits of the old file. Of those bits, only group read and the
+// bits in the mode argument are kept.
 func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	const groupRead = 0o040
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {

@@ -75,8 +75,8 @@ func Open(env Dependencies, dir string) (*ClusterDir, error) {
 	return d, nil
 }
 
-// checkMembersAgree returns an error if the members' files differ in the country, the founding members or the first policy, all
-// of which a new node inherits. It also loads the policy into d.
+// checkMembersAgree returns an error if the members' files differ in the country, the founding members or the first policy. A new
+// node inherits all three. checkMembersAgree also loads the policy into d.
 func (d *ClusterDir) checkMembersAgree() error {
 	first := d.members[0]
 	policy := ""

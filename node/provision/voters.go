@@ -79,8 +79,8 @@ func addressIn(nodes []peerrpc.Peer, name string) string {
 }
 
 // checkListed refuses to overwrite a voter list that may be newer than the leader's view of the members. That view can lag for
-// two reasons. The leader keeps a moved voter's old address until the leader restarts. And a voter that returns with an empty
-// disk is a nonvoter at first.
+// two reasons. First, when a voter moves, the leader keeps the old address until the leader restarts. Second, a voter that
+// returns with an empty disk starts as a nonvoter.
 func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	for _, member := range members {
 		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })

@@ -10,13 +10,14 @@ import (
 )
 
 // CheckMatchesState is the startup check that the Raft log and the state database belong together. durableIndex is the index of
-// the last entry whose effects the state holds on disk, and durableTerm is that entry's term. It returns an error if
+// the last entry that is durably applied to the state, and durableTerm is that entry's term. CheckMatchesState returns an error
+// if
 //
 //   - the log begins later than the entry after durableIndex: the entries in between are lost;
 //   - the state has a higher term than the log's stable store: the log file, which also holds the node's vote, was lost or rolled
 //     back;
 //   - the log's entry at durableIndex has a different term: log and state come from different histories;
-//   - an entry after durableIndex, which Raft must replay, is missing or corrupt.
+//   - an entry that Raft must replay (one after durableIndex) is missing or corrupt.
 func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -61,7 +62,8 @@ func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
 //
 // All entries in a snapshot are committed, so the log is deleted up to index. Later entries stay if they belong to the same
 // history. If the log's entry at index has a different term, that entry and all later ones conflict with what was committed, and
-// are deleted too. Otherwise Raft would compare the leader's appends with those stale entries, and reject them forever.
+// are deleted too. If these stale entries stayed, Raft would compare the leader's appends with them, and would reject the appends
+// forever.
 func (l *Log) AlignWithSnapshot(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {

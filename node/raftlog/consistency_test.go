@@ -55,8 +55,8 @@ func (f *countingFile) DeleteRange(first, last uint64) error {
 	return f.File.DeleteRange(first, last)
 }
 
-// AlignWithSnapshot can be interrupted at any point while it deletes entries that conflict with an installed snapshot. If it
-// deleted them oldest first, a crash would leave a gap between the state and the log, and the node would not start.
+// AlignWithSnapshot can be interrupted at any point while it deletes entries that conflict with an installed snapshot. If the
+// oldest entries were deleted first, a crash would leave a gap between the state and the log, and the node would not start.
 func TestAligningLogWithSnapshotSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	const index, term, last = 600, 2, 10_000

@@ -18,8 +18,8 @@ type Node interface {
 	// Committed returns the highest index that the node knows to be committed.
 	Committed() uint64
 
-	// HeldByState returns the index up to which Raft needs no log entries, because the state or a received snapshot includes
-	// them. The second result is false until Raft has started.
+	// HeldByState returns the last index that the state or a received snapshot includes. Raft needs no log entries up to that
+	// index. The second result is false until Raft has started.
 	HeldByState() (index uint64, running bool)
 }
 
@@ -87,9 +87,9 @@ func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// store appends entries. After a failed write, it first deletes whatever that write left behind. Raft assumes that none
-// of the failed entries is in the log, and reuses their indexes. A leftover entry would follow the new ones with an older
-// term.
+// store appends entries. After a failed write, it first deletes whatever that write left behind. Raft assumes that none of the
+// failed entries is in the log, and reuses their indexes. Without the deletion, a leftover entry from an older term could follow
+// the new entries.
 func (g *GuardedLog) store(entries []*raft.Log) error {
 	if g.lastStoreFailed {
 		last, err := g.LastIndex()

@@ -258,7 +258,7 @@ func (l *Log) RunExclusively(task func() error) error {
 }
 
 // startTiming stores the current time in the given field, which StallDuration reads. The returned function clears the field.
-// Callers start timing before they take the lock, because Raft waits for the lock too.
+// Callers start timing before they take the lock, because waiting for the lock also delays Raft.
 func (l *Log) startTiming(since *atomic.Int64) (end func()) {
 	since.Store(max(int64(time.Since(l.openedAt)), 1)) // at least 1, because 0 means that nothing is running
 	return func() { since.Store(0) }

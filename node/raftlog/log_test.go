@@ -154,8 +154,8 @@ func TestRaftCannotDeleteEntriesThatStateNeeds(t *testing.T) {
 	}
 }
 
-// A failed write may still have reached the disk, and Raft reuses its indexes for other entries. The leftover entries must not
-// follow the new ones as a tail from an older term.
+// A failed write may still have reached the disk, and Raft reuses that write's indexes for other entries. The leftover entries
+// are from an older term, and must not remain after the new entries.
 func TestEntriesLeftByFailedWriteAreTruncated(t *testing.T) {
 	t.Parallel()
 	for _, guarded := range []bool{true, false} {
@@ -286,8 +286,8 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 	}
 }
 
-// If the directory cannot be synced, a crash may leave either the old or the new file in place. So the log must not acknowledge
-// any write that only one of them holds.
+// If the directory cannot be synced, a crash may leave either the old or the new file in place. A later write would go to only
+// one of the two files and could be lost, so the log must not acknowledge any.
 func TestDirectorySyncErrorDuringRewriteIsFatal(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 3, 3)

@@ -183,8 +183,8 @@ func keySource(key jws.PrivateKey) TrustedKeySource {
 	}
 }
 
-// restoreWith prepares a restore that trusts key. The backup ends at the first checkpoint. One change file ends at each Raft
-// index in ends, and a final one at the last entry.
+// restoreWith prepares a restore that trusts the given key. The backup ends at the first checkpoint. The ends argument lists the
+// Raft index at which each change file ends. One more change file holds the remaining entries.
 func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixture {
 	files := "0-4"
 	after := uint64(4)

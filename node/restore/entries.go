@@ -12,8 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file applies the change files' entries unmodified, so that each file's state hash can be compared. proof.go then decides
-// whether the result can be trusted, and omit.go removes the commands that cannot be verified.
+// This file applies the entries of the change files unmodified, so that the resulting state can be compared with each change
+// file's state hash. proof.go then decides whether the result can be trusted, and omit.go removes the commands that cannot be
+// verified.
 
 const (
 	// groupBytes is the approximate size of a batch of entries to apply. Entries are batched because each ApplyBatch call costs a
@@ -133,7 +134,7 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 }
 
 // prepareTape starts recording entries before the first command that may have to be omitted, in case the state must be rolled
-// back. It discards a large recording once a checkpoint proves that none of the recorded commands has to be omitted.
+// back. A large recording is discarded once a checkpoint covers all the recorded commands that were in doubt.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

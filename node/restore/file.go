@@ -46,8 +46,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Entry times are not monotonic. If a preceding entry has the same time or a later one, --until cannot exclude this entry
-		// without also excluding that one.
+		// Entry times are not monotonic. A preceding entry may have the same time as this entry, or a later time. To exclude this
+		// entry, --until must then exclude the preceding entry too.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-// checkBackupDir returns an error if backup-dir has writes that the files chosen for the restore lack. A restore never uses those
-// writes implicitly, because each voter may have different files, and all voters must reach the same state. A plan or a test
-// restore loses nothing, so it gets only a warning.
+// checkBackupDir returns an error if backup-dir holds writes that are missing from the files chosen for the restore. A restore
+// never uses those writes implicitly, because each voter may have different files, and all voters must reach the same state. A
+// plan or a test restore loses nothing, so it gets only a warning.
 //
 // The argument "given" describes how far the chosen files reach. The argument "listed" holds any files that the restore has
 // already considered.

@@ -10,11 +10,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Some commands can be proved only by a checkpoint. This file omits those that no checkpoint covers.
+// Some commands can be proved only by a checkpoint. This file omits such a command if no checkpoint covers it.
 //
-// Commands are omitted only after all files have passed their checks, because the files' state hashes cannot match afterwards.
-// The restore rolls the state back, and applies the entries again without those commands. The state's ordinary validation then
-// rejects the writes that depend on the omitted ones. The result depends only on the files, so all voters reach the same state.
+// Commands are omitted only after all files have passed their checks, because after an omission the state no longer matches the
+// hashes in the files. The restore rolls the state back, and applies the entries again without those commands. The state's
+// ordinary validation then rejects the writes that depend on the omitted ones. The result depends only on the files, so all
+// voters reach the same state.
 
 // maxListedRecords limits the length of Result.OmittedRecords.
 const maxListedRecords = 1000
@@ -26,8 +27,8 @@ type omitter struct {
 	bytes int // total size of the queued entries
 }
 
-// editedEntry is a recorded entry in which some commands may have been replaced by tick commands. The replacement preserves the
-// other commands' positions in the batch, from which their salts are derived.
+// editedEntry is a recorded entry in which some commands may have been replaced by tick commands. The ticks keep the other
+// commands at their positions in the batch. This matters because a command's salt is derived from its position.
 type editedEntry struct {
 	tapedEntry
 	original *state.Batch
@@ -109,8 +110,8 @@ func (o *omitter) edit(e *editedEntry) (err error) {
 	return err
 }
 
-// diverge records that the restored history differs from the original from this Raft index on. Later log entries get different
-// positions, so the new timeline must not share those positions with the old timeline.
+// diverge records that the restored history differs from the original, starting at the given Raft index. Later log entries get
+// different positions than in the original, so the new timeline must not share that part of the log with the old timeline.
 func (o *omitter) diverge(index uint64) error {
 	if err := o.flush(); err != nil {
 		return err

@@ -16,9 +16,9 @@ import (
 
 // This file decides whether a restored state can be trusted.
 //
-// Anyone who can write the files can also recompute their hashes. A checkpoint cannot be forged that way: its signature covers
-// the log up to its seal. So the last checkpoint must be signed with a trusted key. Each command after that checkpoint's seal
-// must be verifiable without a checkpoint, or be omitted.
+// Anyone who can write the files can also recompute their hashes. A checkpoint cannot be forged that way, because its signature
+// covers the log up to the checkpoint's seal. The restore therefore requires that the last checkpoint is signed with a trusted
+// key. Each command after that checkpoint's seal must be verifiable without a checkpoint, or be omitted.
 
 var errUnknownKey = errors.New("the last checkpoint is signed by a key that this machine does not know")
 

@@ -1,6 +1,6 @@
-// Package restore restores a registry: it chooses a backup, and applies the change files to its state. Applying entries is
-// deterministic, so this reproduces the registry's state. Each file carries a state hash that detects accidental corruption, and
-// the last signed checkpoint detects forgeries (proof.go).
+// Package restore restores a registry: it chooses a backup, and applies the change files to the backup's state. Applying entries
+// is deterministic, so the result is the registry's original state. Each file carries a state hash that detects accidental
+// corruption, and the last signed checkpoint detects forgeries (proof.go).
 //
 // Package backups names the files, and node/archive defines their format. Start with Restore.Run.
 package restore
@@ -127,8 +127,8 @@ func (r *replayer) replay(ctx context.Context) error {
 	return nil
 }
 
-// partitionByTimeline returns the files of the backup's timeline, and the files of unknown timelines that are no older than the
-// backup. It drops all others, which are left over from before an earlier restore.
+// partitionByTimeline returns two lists: the files of the backup's timeline, and the files that belong to an unknown timeline and
+// are no older than the backup. All other files are left over from before an earlier restore, and are dropped.
 func partitionByTimeline(all []backups.ChangeFile, timelines state.Timelines, created time.Time) (own, foreign []backups.ChangeFile) {
 	known := TimelineIDs(timelines)
 	for _, f := range all {

@@ -45,8 +45,8 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	}
 }
 
-// cost ranks files. In order of importance, it prefers a file that was not postponed, an encrypted file, and a file
-// from a node with no failed files.
+// cost ranks change files: the lowest cost is best. The criteria, in order of importance, are that the file was not postponed,
+// that it is encrypted, and that no file from the same node has failed.
 func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	if len(r.postponed) > 0 && r.postponed[f.Path()] {
 		cost += 4

@@ -33,8 +33,8 @@ func TimelineIDs(timelines state.Timelines) (ids []string) {
 	return ids
 }
 
-// DescribeTimelineConflict returns "" if the state's timeline descends from all the stored timelines. Otherwise one of the stored
-// timelines may be the one in production, and the result explains why.
+// DescribeTimelineConflict returns "" if the state's timeline descends from all the stored timelines. Otherwise it returns a
+// message that explains why one of the stored timelines may be the one in production.
 func DescribeTimelineConflict(timelines state.Timelines, stored []backups.Timeline) string {
 	if len(timelines) == 0 { // cluster version 1 has no timelines
 		return ""

@@ -27,23 +27,23 @@ import (
 // demote the late member to a non-voter.
 const PeerPollInterval = 300 * time.Millisecond
 
-// bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
-// part in Raft at once (PreparedNode.MayParticipate).
+// bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take part in Raft at
+// once (PreparedNode.MayParticipate).
 //
-// A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it.
-// A founding member whose disk was replaced has the same settings and no data, but it may have acknowledged entries
-// on which a majority depends. By voting again it could undo them. So a node without data first polls its peers
+// A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it. A founding
+// member whose disk was replaced has the same settings and no data, but it may have acknowledged entries on which a majority
+// depends. Its vote could elect a leader that lacks those entries. A node without data therefore first polls its peers
 // ("bootstrap-expect"):
-//   - If all founding members answer, none has data, and no member of an existing cluster contacts them for
-//     Config.FoundingWait, they bootstrap a cluster. All of them write the same first entry. A node that knows of an
-//     earlier founding (Config.Founded) keeps waiting instead. With Config.FoundingRequested, they also wait for an operator.
-//   - If any node has data, a cluster exists. Its leader demotes this node to a non-voter before this node starts
-//     Raft. The leader promotes it again once it has caught up, like every new member.
+//   - If all founding members answer, none has data, and no member of an existing cluster contacts them for Config.FoundingWait,
+//     they bootstrap a cluster. All of them write the same first entry. A node that knows of an earlier founding (Config.Founded)
+//     keeps waiting instead. With Config.FoundingRequested, the founding members also wait for an operator.
+//   - If any node has data, a cluster exists. Its leader demotes this node to a non-voter before this node starts Raft. Like
+//     every new member, this node is promoted once it has caught up.
 //   - Otherwise this node waits.
 //
-// A node whose data were rolled back to an older copy has also lost writes that it acknowledged. Package cluster
-// detects that. Such a node is admitted like a node without data, but it never bootstraps a cluster. For a node that
-// was restored from a backup, see restoreRecord.
+// A node whose data were rolled back to an older copy has also lost writes that it acknowledged. Package cluster detects that.
+// Such a node is admitted like a node without data, but it never bootstraps a cluster. For a node that was restored from a
+// backup, see restoreRecord.
 func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err error) {
 	empty, err := b.data.empty()
 	if err != nil {
@@ -142,9 +142,9 @@ func samePeers(a, b []peerrpc.Peer) bool {
 	return slices.Equal(a, b)
 }
 
-// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority, it also
-// stores the members that the recovery dropped, because this node must ignore their Raft messages. storeAdmission runs before
-// Raft starts.
+// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority, the
+// recovery dropped some members. storeAdmission then also stores those members, because this node must ignore their Raft
+// messages. storeAdmission runs before Raft starts.
 func (b *startup) storeAdmission(admission AdmitReply) error {
 	if err := b.data.storeReceivedRecovery(admission.Recovered); err != nil {
 		return err
@@ -173,9 +173,9 @@ func (d *NodeStorage) raiseTerm(term uint64) error {
 
 // findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
 //   - canBootstrap is true: no cluster exists, and all founding members are ready to bootstrap one.
-//   - waitingFor is not nil: the node must wait, and waitingFor says for what.
+//   - waitingFor is not nil: the node must wait, and waitingFor gives the reason.
 //   - All results are zero: the node was admitted to a cluster and may start Raft.
-//   - An error: waiting does not help.
+//   - err is not nil: waiting does not help.
 func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstrap bool, err error) {
 	replies := b.others.pollNodes(ctx, b.nodesToPoll(), b.requestAdmission)
 	if err := ctx.Err(); err != nil {
@@ -275,9 +275,9 @@ func (b *startup) lostMajority(replies []PollResult) (names []string) {
 // bootstrap writes the first log entry, if both log and state are empty. The entry is a configuration with the given servers as
 // voters. Unlike raft.BootstrapCluster, bootstrap can be repeated after a crash between its steps.
 //
-// A node that bootstraps alone then jumps to a random, high term, in case it ever bootstraps a second cluster. That happens if
-// other nodes join it, and it loses its data while they are down. Raft assumes that entries with the same index and term are
-// equal, so the two clusters must not share terms.
+// A node that bootstraps alone then jumps to a random, high term, in case it ever bootstraps a second cluster. It would do so if
+// other nodes joined its cluster, and it lost its data while those nodes were down. Raft assumes that entries with the same index
+// and term are equal, so the two clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.AppliedIndexAndTerm()
 	last, err := log.LastIndex()
@@ -335,8 +335,8 @@ func (s *quietTimer) observe(ready bool, now time.Time) time.Duration {
 	return now.Sub(s.since)
 }
 
-// nodesToPoll returns the nodes that a node without data polls: the founding members in its settings, and the peers
-// that it has learned of from other nodes.
+// nodesToPoll returns the nodes to poll while this node has no data: the founding members in this node's settings, and the peers
+// that other nodes have reported.
 func (b *startup) nodesToPoll() []peerrpc.Peer {
 	return slices.Concat(b.cfg.Nodes, b.others.LearnedPeers())
 }

@@ -122,8 +122,8 @@ func (d *NodeStorage) IsNonvoter(nodeName string) bool {
 }
 
 // IsRemovedInLocalConfig reports whether this node is missing from the configuration in its own state. Use the result only while
-// the node has no leader: a new member would seem removed while it catches up, because it replays configurations from before it
-// joined.
+// the node has no leader. A new member that is catching up with a leader replays configurations from before it joined, and so
+// would seem removed.
 func (d *NodeStorage) IsRemovedInLocalConfig() bool {
 	members := d.Members()
 	return len(members.Servers) > 0 && !IsMember(members, d.node)

@@ -38,7 +38,7 @@ type HelloReply struct {
 	Version           string `cbor:"8,keyasint,omitempty"` // the node's software version
 
 	// CallerHighWaterMark is the last entry that the caller is known to have applied. If the caller's data end before that entry,
-	// the data were rolled back to an older copy.
+	// they were rolled back to an older copy.
 	CallerHighWaterMark HighWaterMark `cbor:"9,keyasint"`
 
 	ProcessID          uint64 `cbor:"10,keyasint,omitempty"` // start time of the node's process, as in HelloRequest
@@ -93,8 +93,8 @@ type AdmitReply struct {
 	// configuration that includes the admitted node.
 	Term uint64 `cbor:"1,keyasint"`
 
-	// Recovered lists the members that a recovery dropped and that have not rejoined. The admitted node ignores their Raft
-	// messages. Otherwise a dropped member could learn the current term from the admitted node, win its vote and become its
-	// leader.
+	// Recovered lists the members that were dropped in a recovery and have not rejoined. The admitted node ignores their Raft
+	// messages. Without this rule, a dropped member could learn the current term from the admitted node, win that node's vote and
+	// become its leader.
 	Recovered *RecoveryRecord `cbor:"2,keyasint,omitempty"`
 }

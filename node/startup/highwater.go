@@ -13,9 +13,9 @@ import (
 )
 
 // HighWaterMark identifies the last Raft entry that a node has applied. An applied entry is committed, so the node held it
-// durably and must never lose it. A node whose data end before its high-water mark has been rolled back to an older copy, for
-// example to a snapshot of its disk. A node may legitimately start afresh, as when it rejoins with an empty disk. That begins a
-// new generation of its data, to which the older high-water marks do not apply.
+// durably and must never lose it. If a node's data end before its high-water mark, they were rolled back to an older copy, for
+// example to a disk snapshot. A node may legitimately start afresh, as when it rejoins with an empty disk. A fresh start begins a
+// new generation of the node's data, and the high-water marks of older generations do not apply.
 type HighWaterMark struct {
 	Generation uint64 `cbor:"1,keyasint"` // the Raft term in which this generation of the node's data began
 	Index      uint64 `cbor:"2,keyasint"`
@@ -114,8 +114,8 @@ func (d *NodeStorage) OwnHighWaterMark() HighWaterMark {
 	return HighWaterMark{Generation: d.own.Generation, Index: index, Term: term}
 }
 
-// CoversHighWaterMark reports whether this node's data still include the high-water mark that a peer has recorded for it. Entries
-// in the Raft log qualify even if they are not applied yet.
+// CoversHighWaterMark reports whether this node's data still reach the high-water mark that a peer has recorded for this node. An
+// entry in the Raft log counts as part of the data even if it is not applied yet.
 func (d *NodeStorage) CoversHighWaterMark(known HighWaterMark) bool {
 	switch index, _ := d.State.AppliedIndexAndTerm(); {
 	case d.own.Generation != known.Generation:

@@ -104,8 +104,8 @@ func (o *Peers) Call(ctx context.Context, nodeName, method string, request, repl
 }
 
 // OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil
-// if that call got a response, or is older than outageTTL. This method is how the operator learns the cause of an outage, so code
-// that uses Call may ignore Call's error.
+// if that call got a response, or is older than outageTTL. The operator learns the cause of an outage through this method, so
+// callers of Call need not report Call's error.
 func (o *Peers) OutageDuration(nodeName string) (time.Duration, error) { return o.outages.of(nodeName) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
@@ -151,9 +151,9 @@ func (o *Peers) voters() (voters []peerrpc.Peer) {
 	return voters
 }
 
-// learnedPeers holds the addresses of peers that this node's settings and Raft configuration may lack. A new node, for example,
-// may not know the current leader. A peer is added when another node names it, or when it calls this node before Raft has
-// started. The list is cleared once this node has caught up with a leader.
+// learnedPeers holds the addresses of peers that may be missing from this node's settings and Raft configuration. A new node, for
+// example, may not know the current leader. A peer is added when another node names it, or when it calls this node before Raft
+// has started. The list is cleared once this node has caught up with a leader.
 type learnedPeers struct {
 	mu        sync.Mutex
 	addresses map[string]string // node name -> address

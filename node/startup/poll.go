@@ -30,8 +30,8 @@ type PollResult struct {
 	others    []peerrpc.Peer // other nodes that the reply named, which must be polled too
 }
 
-// Hello sends a HelloRequest to p. clusterHasRun is true if this node is a member of a cluster that has run, and expects p to be a
-// member too.
+// Hello sends a HelloRequest to p. clusterHasRun is true if this node belongs to a cluster that has run, and p is expected to
+// belong to it too.
 func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, clusterHasRun bool) PollResult {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -131,8 +131,8 @@ func (o *Peers) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 	return replies
 }
 
-// MembershipView is what a polled peer reports about its cluster, and about the caller's membership. If the peer's response was
-// inconclusive, both NotMember and IsMember are false.
+// MembershipView is what a polled peer reports about its cluster, and about whether this node is a member. If the peer's response
+// was inconclusive, both NotMember and IsMember are false.
 type MembershipView struct {
 	Name      string
 	HasRun    bool   // the peer answered, its cluster has run, and its data are not an outdated copy

@@ -28,8 +28,8 @@ type RecoverOptions struct {
 	Check func(SurvivorInfo) error
 }
 
-// Recover makes this stopped node the only member of its cluster, by appending a new configuration to its Raft log.
-// Unless o.Force is set, it first checks that the majority is lost. It implements cluster.Recover, which validates cfg.
+// Recover makes this stopped node the only member of its cluster, by appending a new configuration to the node's Raft log. Unless
+// o.Force is set, Recover first checks that the majority is lost. The caller, cluster.Recover, validates cfg.
 func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, o RecoverOptions) (RecoveryResult, error) {
 	st, err := stateDir.Open(state.Options{})
 	if err != nil {

@@ -10,14 +10,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkMajorityLost is the safety check of Recover, which must run only if the cluster has really lost its majority.
-// It polls all known nodes once, in parallel. It returns an error of kind Conflict in three cases:
-//   - Another node answers and has data, and the voters with data, this node included, are a majority.
+// checkMajorityLost is the safety check of Recover, which must run only if the cluster has really lost its majority. It polls all
+// known nodes once, in parallel. It returns an error of kind Conflict in three cases:
+//   - Another node answers and has data, and the voters with data form a majority. This node is included in the count.
 //   - A node reports that another node is the leader.
 //   - A node reports that this node is not a member.
 //
-// A node that does not answer may still be running. So the check cannot replace the operator's knowledge that the
-// other nodes are gone.
+// A node that does not answer may still be running, so the operator must still make sure that the other nodes are gone.
 func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	if b.cfg.Net == nil {
 		return nil // this node runs alone, without a peer network, so there is nobody to ask
@@ -59,8 +58,8 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 
 	// Recovery is safe if nothing shows a running cluster, and the live voters are too few to elect a leader.
 	//
-	// The withData condition covers a cluster whose only voter is this node. Such a node is always a majority by itself, so it
-	// could otherwise never be recovered. Its recovery is allowed as long as no other node with data responds.
+	// The withData condition covers a cluster whose only voter is this node. Such a node is always a majority by itself, so
+	// without the condition it could never be recovered. Its recovery is allowed as long as no other node with data responds.
 	lacksMajority := len(withData) == 0 || len(liveVoters) < len(voters)/2+1
 	if len(signsOfLife) == 0 && lacksMajority {
 		return nil

@@ -21,11 +21,11 @@ var keyRecovered = []byte("dcann-recovered")
 // RecoveryRecord is what a node stores in Raft's stable store after Recover has made it the only member.
 //
 // The members that Recover dropped may be a majority of the old configuration. If they came back with their old data, Raft would
-// make this node follow them and discard the writes that it has acknowledged since. So this node ignores their Raft messages
-// until they have rejoined.
+// make this node follow them. This node would then discard the writes that it has acknowledged since the recovery. To prevent
+// that, this node ignores their Raft messages until they have rejoined.
 //
 // A node that joins after the recovery receives this record in the AdmitReply, and ignores the former members too. Their old
-// configuration may list the joining node, so its vote could otherwise elect one of them.
+// configuration may list the joining node, so one of them could otherwise become leader with that node's vote.
 type RecoveryRecord struct {
 	FormerMembers []string `cbor:"1,keyasint"`
 
@@ -35,7 +35,8 @@ type RecoveryRecord struct {
 	Term  uint64 `cbor:"3,keyasint"`
 
 	// Position is the next position in the registry's log at the time of the recovery, and Applied is the state's applied Raft
-	// index. The history before these two points was committed. Later Raft entries may have been overwritten on the lost nodes.
+	// index at that time. The history before these two points was committed. Later Raft entries may have been overwritten on the
+	// lost nodes.
 	Position uint64 `cbor:"4,keyasint,omitempty"`
 	Applied  uint64 `cbor:"5,keyasint,omitempty"`
 }
@@ -87,9 +88,11 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 
 // storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if the argument is nil.
 //
-// An incomplete admission may have left an old record here. The old record is overwritten, because it may list former members
-// that have rejoined since, and this node would wrongly ignore them. The exception is an old record with a higher term. Such a
-// record shows a later recovery that the sender does not know of, which means that the sender is no longer a member.
+// An incomplete admission may have left an old record here. That record may list former members that have since rejoined. It is
+// overwritten, so that this node does not wrongly ignore those members.
+//
+// The old record is kept only if it has the higher term. It then describes a later recovery. The sender does not know of that
+// recovery, and so cannot be a member any more.
 func (d *NodeStorage) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Restore installs the backup archive as the state under dir, with the given voters, and creates an empty
-// Raft log. It implements cluster.Restore, which validates cfg.
+// Restore installs the backup archive as the state under dir, with the given voters, and creates an empty Raft log. The caller,
+// cluster.Restore, validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reader, voters []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
 	if HasNeverJoinedCluster(cfg, dir) {
@@ -151,8 +151,9 @@ func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) 
 	return errors.Join(err, vfsutil.SyncDir(vfs.Default, filepath.Dir(cfg.Dir)))
 }
 
-// initRestoredLog writes the restore record, the node's identity and the term into a new log. The term is far above
-// any that the backed-up cluster can reach, so entries of the two clusters never share both index and term.
+// initRestoredLog writes the restore record, the node's identity and the term into a new log. The term is far above any term that
+// the original cluster can reach. An entry of the restored cluster therefore never has the same index and term as an entry of the
+// original cluster.
 func initRestoredLog(db raft.StableStore, node string, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := writeRestoreRecord(db, h, shared); err != nil {
 		return err

@@ -14,9 +14,9 @@ var keyRestored = []byte("dcann-restored")
 
 // restoreRecord is what a node stores in Raft's stable store when it is restored from a backup.
 //
-// A restored node has lost the writes that it acknowledged after the backup. If the other nodes of its cluster are
-// still running, its vote must not count. So it starts Raft only together with nodes that were restored from the same
-// backup and have not run since (bootstrap-expect).
+// A restored node has lost the writes that it acknowledged after the backup. If the other nodes of its cluster are still running,
+// the restored node's vote must not count. The node therefore starts Raft only together with nodes that were restored from the
+// same backup and have not run since (bootstrap-expect).
 type restoreRecord struct {
 	Index     uint64 `cbor:"1,keyasint"` // last Raft index in the backup
 	Hash      string `cbor:"2,keyasint"` // hash of the state in the backup

@@ -45,7 +45,7 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 
 // highestTerm returns the highest term among the peers that were restored from the same backup. Each restore picks a random term,
 // but all nodes must start in the same one. In hashicorp/raft, a leader that sees a higher term steps down without adopting that
-// term. If a distant voter had the highest term and its votes always arrived too late, it would depose every leader.
+// term. A distant voter with the highest term could therefore depose every leader, if its votes always arrived too late.
 func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {
@@ -56,8 +56,8 @@ func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 }
 
 // checkPeersRestored evaluates one poll of all members. If this node may start Raft, the first result holds the restore IDs of
-// the nodes that start together, keyed by name. Otherwise that result is nil, and waitingFor names the missing nodes. The error's
-// kind is Invalid when waiting does not help.
+// the nodes that start together, keyed by name. Otherwise that result is nil, and waitingFor names the missing nodes. If waiting
+// does not help, checkPeersRestored returns an error of kind Invalid.
 func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult) (with map[string][]byte, waitingFor, err error) {
 	with = map[string][]byte{b.cfg.Name: local.RestoreID}
 

@@ -51,8 +51,8 @@ type PreparedNode struct {
 	Data  *NodeStorage
 	Peers *Peers
 
-	// MayParticipate is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether its data
-	// were rolled back, that is, replaced by an older copy that lacks entries which the node has acknowledged.
+	// MayParticipate is true if the node may take part in Raft at once. Otherwise the node must first ask its peers whether its
+	// data were rolled back. Rolled-back data are an older copy, and lack entries that the node has acknowledged.
 	MayParticipate bool
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// The wait before the bootstrap starts over if a founding member is unreachable. While it is unreachable, the member might
-// receive a hello from an existing cluster, and then lose its data.
+// The wait before the bootstrap starts over if a founding member is unreachable. In the meantime, that member might have received
+// a hello from an existing cluster, and then lost its data.
 func TestUnreachableFounderResetsBootstrapTimer(t *testing.T) {
 	t.Parallel()
 	began := time.Now()

@@ -33,8 +33,8 @@ func (o *Peers) IsPresumedMember(nodeName string) bool {
 // TrustsHelloReply reports whether this node may act on a hello reply from the named node. Trust matters, because a reply can
 // name further voters, and can make this node stop.
 //
-// Until this node has caught up after a start, it also trusts every node in its settings, because its data may be too old to name
-// any current member.
+// Presumed members are trusted. After a start, this node's data may be too old to name any current member. Until this node has
+// caught up, it therefore also trusts every node in its settings.
 func (o *Peers) TrustsHelloReply(fromNode string) bool {
 	return o.IsPresumedMember(fromNode) || !o.caughtUp.Load() && o.isConfigured(fromNode)
 }

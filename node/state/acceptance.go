@@ -68,9 +68,9 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
 
-	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Otherwise anyone could guess
-	// a provider's statement and send it unsigned. A "duplicate" response would then confirm that the passport has this private
-	// strand.
+	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Without this condition,
+	// anyone could guess a provider's statement and send it unsigned. A "duplicate" response would then confirm that the passport
+	// has this private strand.
 	if env.Signature == nil {
 		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
 			return outcome{known: known}, err

@@ -64,9 +64,9 @@ func (a *actor) openReplica(fs vfs.FS) *Store {
 	return s
 }
 
-// send applies op to the store and to the model, and compares the results. Half of the time, op is checked first, as a leader
-// does. Otherwise it is applied unchecked, as if it came from a leader with a different state. An unchecked op may be preceded or
-// followed by a seal in the same Raft entry.
+// send applies op to the store and to the model, and compares the results. Half of the time, op is checked first, as on a leader.
+// The rest of the time, op is applied unchecked, as if it came from a leader with a different state. An unchecked op may be
+// preceded or followed by a seal in the same Raft entry.
 func (a *actor) send(p *person, op *registry.Operation) {
 	a.rt.Helper()
 	at := a.m.nextTime(a.now)
@@ -238,8 +238,9 @@ func (a *actor) act() {
 	}
 }
 
-// expireDisclosures removes all strands from some passports, signing with their weakest keys, and advances the clock until the
-// disclosures expire. Then it immediately resends a few disclosures, while others still await the sweep.
+// expireDisclosures removes all strands from some passports, signing with each passport's weakest key. It advances the clock
+// until the strands' disclosures expire. Then it immediately resends a few of the disclosures, before the sweep has deleted all
+// of them.
 func (a *actor) expireDisclosures() {
 	a.createRandomPassport()
 	a.createRandomPassport()
@@ -447,7 +448,7 @@ func (a *actor) runRandomHistory() {
 }
 
 // The state after a random history agrees with the model, and the content hash agrees with a scan. The same Raft entries produce
-// the same bytes however they are split into batches and commits.
+// the same bytes, no matter how the entries are split into batches and commits.
 func TestStateMatchesModelOnRandomHistories(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {

@@ -152,8 +152,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
-		// The entry is damaged. The command cannot come from a newer release: that release would first have raised the cluster
-		// version, which would have stopped this node.
+		// The entry is damaged. The command cannot come from a newer release, because such a release raises the cluster version
+		// before it uses a new command. This node would have stopped at that point.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
@@ -185,8 +185,8 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 var errWriteConflict = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because a record has changed since the request was checked: send the request again")
 
-// pinsChanged reports whether a command's preconditions fail. Each pin names a record and its head (its newest
-// operation) as the leader saw them when it checked the command.
+// pinsChanged reports whether a command's preconditions fail. Each pin names a record, and holds the head (newest operation) that
+// the record had when the leader checked the command.
 func (a *applier) pinsChanged(pins []HeadPrecondition) (bool, error) {
 	for _, p := range pins {
 		rec, err := loadRecord(a.w, p.ID)
@@ -285,9 +285,9 @@ func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.ba
 
 // commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
-// Readers cache responses. Each response is tagged with a view.ChangeStamp: the version counters of the records that it was built
-// from. So the order matters: first write the rows, then increment the counters, then publish the applied index. This way, a
-// reader that has waited for an index never mistakes an outdated cached response for a current one.
+// Readers cache responses. Each response is tagged with a view.ChangeStamp, which holds the version counters of the records used
+// in the response. A reader that has waited for an index must never mistake an outdated cached response for a current one. commit
+// therefore first writes the rows, then increments the counters, and then publishes the applied index.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed

@@ -79,10 +79,12 @@ func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Resu
 	return Proposal{Command{Type: TickCommand, object: a}}, nil, nil
 }
 
-// ApprovalCommands validates an approval. It returns exactly one of three things: the approval's two commands, the status
-// statement's original result if the approval is a duplicate, or an error like those of Check.
+// ApprovalCommands validates an approval. It returns exactly one of three things:
+//   - the approval's two commands;
+//   - if the approval is a duplicate, the original result of its status statement;
+//   - an error like those of Check.
 //
-// The caller must put both commands in one batch, with Batch.Time set to the "now" argument. It must also ensure that no
+// The caller must put both commands in one batch, with Batch.Time set to the "now" argument. The caller must also ensure that no
 // operation, status or policy is applied between this call and that batch. ApplyBatch then accepts both commands.
 func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *Result, error) {
 	cur := s.visible.Load()

@@ -14,15 +14,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles a passport that moves to this registry from another one, the source.
+// This file handles a passport that moves to this registry from another registry, which is called the source.
 //
-// A history can be too large for one Raft entry. So the leader verifies the whole history and then proposes it page
-// by page. Each page writes its rows under their final keys; this is called staging. Reads cannot reach the staged
-// rows until the last page has written the record's own row.
+// A history can be too large for one Raft entry, so the leader verifies the whole history and then proposes it page by page.
+// Applying a page writes its rows under their final keys; this is called staging. Reads cannot reach the staged rows until the
+// last page is applied, which writes the record's own row.
 //
-// A move has three steps: the holder signs a transfer operation, the source closes (freezes) the passport, and the
-// holder sends an arrival statement here, with the source's proof of the history. A passport can leave and return;
-// each period in this registry is called a stay.
+// A move has three steps: the holder signs a transfer operation, the source closes (freezes) the passport, and the holder sends
+// an arrival statement here, with the source's proof of the history. A passport can leave and return; each period in this
+// registry is called a stay.
 
 const (
 	maxPageBytes   = 256 << 10      // limit for the encoded items of one page
@@ -74,8 +74,10 @@ type importedStrand struct {
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// checkAllowed checks that the passport may arrive with this move. rec is the record left from an earlier stay in this registry,
-// or nil. away holds the staging progress. If this arrival is already complete, known is its original result.
+// checkAllowed checks that the passport may arrive with this move. It returns these results:
+//   - rec is the record left from an earlier stay in this registry, or nil;
+//   - away holds the staging progress;
+//   - known is the arrival's original result, if the arrival is already complete.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -109,8 +111,8 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	return rec, away, nil, err
 }
 
-// knownArrival detects a duplicate. If the named arrival statement is the one that last brought the passport to this registry, it
-// returns the original result. Otherwise it returns nil.
+// knownArrival detects a duplicate. If the named arrival statement is the one that last brought the passport to this registry,
+// knownArrival returns the original result. Otherwise it returns nil.
 func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 	if rec == nil || rec.arrivals() == 0 {
 		return nil, nil
@@ -250,13 +252,14 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 	return items[:n], &lastPage{Lineage: lineage, Moves: lineage.Moves, Transfer: items[n], Move: *items[n+1].Move}, nil
 }
 
-// strandsToImport returns the proved strands in the order of the record, each with its provider's last statement.
+// strandsToImport returns the proved strands in the order in which the record lists them, each with its provider's last
+// statement.
 //
 // A statement is left out in two cases:
 //   - It is dated in the future. Only a statement with a later date can replace it, so the provider could not change it before
 //     that date.
-//   - Its provider is registered here, and the statement is not valid under the provider's keys. Importing it would make this
-//     registry serve the provider's endpoints for the strand.
+//   - Its provider is registered here, and the statement is not valid under the provider's keys. Importing the statement would
+//     make this registry serve the provider's endpoints for the strand.
 func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand) (all []importedStrand, _ error) {
 	ids := map[string]bool{}
 	for _, digest := range inForce.Strands {
@@ -292,7 +295,7 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 }
 
 // fill skips the items that are already staged, and adds as many of the rest as fit into the page. If all of them fit with room
-// to spare, it sets c.Last, which makes this the last page.
+// to spare, fill sets c.Last to mark the page as the last one.
 func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
@@ -316,8 +319,8 @@ func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) e
 var errPartiallyStaged = registry.Errorf(registry.Unavailable, "the registry has stored only a part of the moving passport's history so "+
 	"far: send the same request again to continue")
 
-// applyArrivalPage stages a page, and completes the arrival if it is the last one. All checks that can reject the
-// command come before the first write.
+// applyArrivalPage stages a page. If the page is the last one, applyArrivalPage also completes the arrival. All checks that can
+// reject the command come before the first write.
 func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	rec, away, known, err := c.checkAllowed(a.inputs())
 	if known != nil || err != nil {

@@ -13,8 +13,8 @@ import (
 // for the steps.
 
 // A copy of registry xa that has never seen the passport must reject the passport's return from xb. Otherwise the arrival would
-// stage history pages under an identifier that could still be created in that registry. Purging the staged pages would then
-// destroy the new record.
+// stage history pages under the passport's identifier, and a new record with that identifier could still be created in the copy.
+// Purging the staged pages would then destroy the new record.
 func TestHomeRegistryRejectsArrivalOfUnknownPassport(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)
@@ -89,8 +89,8 @@ func TestOldAcceptanceIsIgnoredAfterPassportMovesBack(t *testing.T) {
 	}
 }
 
-// A provider's statement must not be older than its previous one. A passport's old country could abuse that rule to block a
-// withdrawal, by storing an acceptance that is dated in the future.
+// A provider's statement must not be older than the provider's previous statement. A passport's old country could abuse that rule
+// to block a withdrawal, by storing an acceptance that is dated in the future.
 func TestPostdatedAcceptanceCannotPreventWithdrawal(t *testing.T) {
 	n := newNetwork(t)
 	vault := n.xc.createProvider("Dritter")

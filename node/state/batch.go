@@ -22,9 +22,9 @@ const (
 // batchVersion is the first byte of an encoded batch.
 const batchVersion = 1
 
-// HeadPrecondition is a precondition of a command: it names a record that the leader's check relied on, and the record's head
-// (its newest operation) at that time. If the head has changed when the command is applied, the command is rejected with
-// Result.PinChanged, and the leader must check it again.
+// HeadPrecondition is a precondition of a command. It names a record on which the leader's check relied, and holds the record's
+// head (its newest operation) at the time of that check. If the head has changed when the command is applied, the command is
+// rejected with Result.PinChanged, and the leader must check the command again.
 type HeadPrecondition struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID

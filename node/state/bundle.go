@@ -18,23 +18,23 @@ import (
 //
 // Each accepted change is a log entry, and a leaf of the log's Merkle tree. A subject is a record, a strand or the policy. For
 // each subject, the Merkle map stores an "opening": the number of the subject's leaves, and a hash chain over them. A seal is a
-// leaf with the root of the map, and a checkpoint is the signed root of a log that ends in a seal. So a proof leads from the
-// checkpoint to the seal, to the opening, to the history.
+// leaf that holds the root of the map. A checkpoint is the signed root of a log that ends in a seal. A proof therefore leads from
+// the checkpoint to the seal, from the seal to the opening, and from the opening to the history.
 
 // ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
 		"its operator can find the cause with dcann cluster status")
 
-// BuildBundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes the public
-// strands, and the private ones whose clear text the client has sent in q.Disclosures. onStep is called for each entry
-// and strand, and can abort the work by returning an error.
+// BuildBundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes the
+// public strands, and the private ones whose clear text the client has sent in q.Disclosures. onStep is called for each entry and
+// strand, and can abort the work by returning an error.
 //
 // The error's kind is:
 //   - Unavailable if nothing is published, or if the record was erased after the seal;
 //   - Misdirected if the record has never been registered here;
 //   - NotFound if the record did not have q.Version at the time of the seal;
-//   - Conflict if q claims to know entries that the published log does not have.
+//   - Conflict if q asks to skip more entries than the published log has.
 func (l Log) BuildBundle(ctx context.Context, id registry.ID, q proof.Query, onStep func() error) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = onStep
@@ -81,7 +81,7 @@ type prover struct {
 }
 
 // prove builds a bundle for the published checkpoint, and calls the callback to add the content. If a newer checkpoint is
-// published meanwhile, it starts again.
+// published meanwhile, prove starts again.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
 		next := l.NextPublishSignal()

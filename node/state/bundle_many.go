@@ -12,12 +12,12 @@ import (
 // proofs that tie the history to the published checkpoint (the signed root of the log).
 
 // ForEachBundle proves several records against the same checkpoint, and passes every bundle to visit. The first bundle proves the
-// history of the registry's policy, skipping its first knownPolicies entries. One bundle per record follows, in the order of ids
-// and without the policy. If visit fails, ForEachBundle returns its error. Any other error has the kind Unavailable, or Conflict
-// if knownPolicies is too high.
+// history of the registry's policy, skipping its first knownPolicies entries. One bundle per record follows, in the order of ids.
+// These bundles omit the policy. If visit fails, ForEachBundle returns that error. Any other error has the kind Unavailable, or
+// Conflict if knownPolicies is too high.
 //
-// maxSteps limits the work for one record: each history entry and each strand of a passport counts as one step. visit receives
-// nil for a record that exceeds this limit, that needs more than one page, or for which BuildBundle would fail.
+// maxSteps limits the work for one record: each history entry and each strand of a passport counts as one step. visit receives a
+// nil bundle if a record exceeds this limit, if it needs more than one page, or if BuildBundle would fail for it.
 func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, knownPolicies uint64, maxSteps int, visit func(*proof.Bundle) error) error {
 	_, err := l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err

@@ -8,14 +8,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file builds the proof bundle of a passport that has moved between countries. Its history is a sequence of
+// This file builds the proof bundle of a passport that has moved between countries. The passport's history is a sequence of
 // steps: operations, the closing (release) by each old registry, and the arrival at each new one.
 //
-// Each step is a leaf in the Merkle log of the country where it happened. A bundle proves the history only up to the
-// seal, the last leaf of this registry's published log. The stored record may be newer than that.
+// Each step is a leaf in the Merkle log of the country where the step happened. A bundle proves the history only up to the seal
+// that ends this registry's published log. The stored record may be newer than that seal.
 
-// movedRecord adds the proof of a passport that has a transfer operation. sealed.Count is the number of its leaves in this
-// registry's published log. q.From is the number of history steps, across all countries, that the client already has.
+// movedRecord adds the proof of a passport that has a transfer operation. sealed.Count is the number of the passport's leaves in
+// this registry's published log. q.From is the number of history steps that the client already has, counted across all countries.
 func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h := p.bundle.Record
 	l := rec.lineage

@@ -43,14 +43,15 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	return known, nil
 }
 
-// Check validates an object on the leader, before it is proposed. now is the leader's clock. Check returns exactly one of: a
-// proposal, the original result if it is a duplicate, or an error.
+// Check validates an object on the leader, before the object is proposed. The argument "now" is the leader's clock. Check returns
+// exactly one of three things: a proposal, a duplicate's original result, or an error.
 //
 // The result reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is up to date.
 //
 // The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher cluster version, and
-// Internal if the store fails. Otherwise it is a kind listed by the rule for the object's type: Lineage.Check,
-// Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. An acceptance can also fail with Quota.
+// Internal if the store fails. Any other error comes from the method that checks the object's type: Lineage.Check,
+// Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. These methods list their kinds of error. An acceptance can
+// also fail with Quota.
 func (s *Store) Check(signed registry.Signed, now registry.Millis) (Proposal, *Result, error) {
 	if a, ok := signed.(*Approval); ok {
 		return s.checkApproval(a, now)
@@ -113,7 +114,7 @@ func (s *Store) Check(signed registry.Signed, now registry.Millis) (Proposal, *R
 
 // ClusterVersionProposal returns a proposal to raise the cluster version. Propose it only when every member supports that
 // version, because a node without that support would stop. The error's kind is Invalid if this release does not support the
-// version, and Conflict if it is not higher than the current version.
+// version, and Conflict if the version is not higher than the current one.
 func (s *Store) ClusterVersionProposal(clusterVersion uint32) (Proposal, error) {
 	switch now := s.ClusterVersion(); {
 	case clusterVersion > MaxClusterVersion:

@@ -28,9 +28,9 @@ type commandSpec struct {
 	replay   func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 
-	// space is the first byte of the database keys of statements of this type. A key is space ‖ ref ‖ … ‖ count
-	// (8 bytes), where ref identifies the record that the statement is about. Erasing the record removes these rows,
-	// and everything else that is stored about the statements.
+	// space is the first byte of the database keys under which statements of this type are stored. A key is space ‖ ref ‖ … ‖
+	// count (8 bytes), where ref identifies the record that the statement is about. Erasing the record removes these rows, and
+	// everything else that is stored about the statements.
 	space byte
 
 	// entries lists the log entry types that these statements append.

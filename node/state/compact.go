@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// Compact runs a full compaction, so that the files hold only live data. Pebble's background compactions reach the
-// same result eventually. It takes minutes for a million records. Reads and ApplyBatch continue meanwhile.
+// Compact runs a full compaction, so that the files hold only live data. This takes minutes for a million records. Reads and
+// ApplyBatch continue meanwhile. Pebble's background compactions reach the same result eventually.
 func (s *Store) Compact(ctx context.Context) error {
 	if err := s.Flush(); err != nil {
 		return err

@@ -16,7 +16,7 @@ type RecordCounts struct {
 	Passports map[registry.Status]int64
 
 	// Organisations is the number of organisations by accreditation status. Those with a deactivated record are listed under
-	// "deactivated". It is nil until all organisations are counted, and the fields below are then zero.
+	// "deactivated". Until all organisations are counted, the map is nil and the fields below are zero.
 	Organisations map[string]int64
 
 	// Applications is the number of organisations that await the operator's decision: they are pending, or declare a use that is

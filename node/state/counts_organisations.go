@@ -19,8 +19,8 @@ import (
 const organisationsPerStep = 64
 
 // organisationCounter counts the organisations in memory. It reads each organisation once after the store is opened, and again
-// whenever it changes. This runs outside ApplyBatch, because finding out whether an organisation awaits the operator requires
-// parsing two versions of its record.
+// whenever the organisation changes. The counting runs outside ApplyBatch, because it must parse two versions of a record to find
+// out whether the organisation is waiting for the operator.
 type organisationCounter struct {
 	published atomic.Pointer[RecordCounts] // nil until every organisation has been read once
 

@@ -11,15 +11,15 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file handles a passport that moves from this registry, the source, to another one:
+// This file handles a passport that moves from this registry (the source) to another one:
 //
 //  1. The holder signs a transfer operation (checkTransfer).
 //  2. When the transfer can no longer be undone, the source closes (freezes) the passport (closeIfFinal).
 //  3. The source receives the proof that the passport has arrived (applyDeparture).
 //  4. After keptAfterArrival, the source deletes all but a tombstone (purgeAway).
 //
-// A transfer can be undone during the recovery window, which the registry's policy sets. The closing and the arrival are each an
-// entry in the log of the country where they happen.
+// A transfer can be undone during the recovery window, which the registry's policy sets. The closing is an entry in the source's
+// log, and the arrival is an entry in the destination's log.
 
 // keptAfterArrival is how long the source keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
@@ -75,7 +75,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	}
 
 	// The destination needs the source's proof of the closing, and limits the size of that proof. The proof contains all versions
-	// of the source's policy, which may use up to half of the limit. The other half is reserved for the log's signed checkpoint.
+	// of the source's policy. These versions may take at most half of the limit. The other half is reserved for the log's signed
+	// checkpoint.
 	policyBytes := 0
 	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)
@@ -107,8 +108,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	return nil
 }
 
-// closeIfFinal closes a passport. It runs as a task that a transfer has scheduled, and due is the task's key. It does nothing if
-// the transfer was undone, and reschedules the task if the recovery window has grown.
+// closeIfFinal closes a passport. It runs as a task, which is scheduled when a transfer is applied. The argument "due" is the
+// task's key. closeIfFinal does nothing if the transfer was undone, and reschedules the task if the recovery window has grown.
 func (a *applier) closeIfFinal(due []byte, of ref) error {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {
@@ -229,9 +230,9 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway runs the scheduled purge of a passport that does not reside here. due is the task's key. purgeAway removes at most
-// "budget" rows, and returns the budget used. It keeps the spaceStrand rows, which count each provider's statements about the
-// passport. The log continues these counts if the passport returns.
+// purgeAway runs the scheduled purge of a passport that does not reside here. The argument "due" is the task's key. purgeAway
+// removes at most "budget" rows, and returns how much of the budget it used. It keeps the spaceStrand rows, which count each
+// provider's statements about the passport. If the passport returns, the counting continues from these values.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

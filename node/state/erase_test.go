@@ -302,8 +302,8 @@ func TestErasureScrubWipesExpiredDisclosuresFromDisk(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// diskContents returns every byte of every file under dir, and every version of every row in its tables. It also includes each
-// stored disclosure in its wire form, base64url.
+// diskContents returns every byte of every file under dir, and every version of every row in the store's tables. The result also
+// includes each stored disclosure in its wire form (base64url).
 func diskContents(t *testing.T, s *Store, dir string) string {
 	t.Helper()
 	files := filesAtRest(t, s, dir)

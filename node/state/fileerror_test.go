@@ -13,7 +13,7 @@ import (
 )
 
 // The error for a corrupt table file is one line, even when it is logged. Pebble's own error adds a stack trace and a line about
-// an internal "carrier" error, which would hide the cause.
+// an internal "carrier" error. Those additions would hide the cause.
 func TestCorruptionErrorHasNoStackTrace(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

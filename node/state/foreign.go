@@ -95,8 +95,8 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 	return spec
 }
 
-// prove verifies that the bundle comes from the given country, and returns what it proves about the record id. The error's kind
-// is Invalid, or a kind that TrustFunc returns.
+// prove verifies that the bundle comes from the given country, and returns what the bundle proves about the record with the given
+// id. The error's kind is Invalid, or a kind that TrustFunc returns.
 //
 // The verification is cached. The history of a passport that moves here can need several Raft entries, and the leader checks the
 // same bundle before each of them.
@@ -185,8 +185,8 @@ func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	return provider
 }
 
-// validateBareAcceptance validates a foreign provider's statement that has no bundle, using the provider's cached proof. It
-// yields the same command as if that proof had been attached.
+// validateBareAcceptance validates a foreign provider's statement that arrived without a bundle. It uses the provider's cached
+// proof, and yields the same command as if that proof had been attached.
 func validateBareAcceptance(in inputs, acc *registry.Acceptance, provider *provedProvider) (outcome, error) {
 	content, known, err := checkProvedAcceptance(in, acc, provider)
 	if known != nil || err != nil {

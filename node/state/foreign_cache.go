@@ -32,8 +32,9 @@ func (p *provedProvider) bytes() int {
 // provedProvidersBytes limits the size of the provedProviders cache. It is enough for about 500 providers.
 const provedProvidersBytes = 8 << 20
 
-// provedProviders caches the newest proved record of each foreign provider, so that not every statement needs a bundle. Only the
-// leader fills it, and it is not part of the state. The zero value is ready, and safe for concurrent use.
+// provedProviders caches the newest proved record of each foreign provider, so that a provider need not attach a bundle to every
+// statement. Only the leader fills the cache, which is not part of the state. The zero value is ready, and safe for concurrent
+// use.
 type provedProviders struct {
 	mu    sync.Mutex
 	byID  map[registry.ID]*provedProvider

@@ -7,12 +7,12 @@ import (
 	"sync"
 )
 
-// This file computes the state hash, which nodes compare to detect that their states have diverged. It combines two
+// This file computes the state hash, which nodes compare to detect that their states have diverged. The state hash combines two
 // hashes: the content hash covers the current rows, and the chain is a running hash over all writes in their order.
 
-// contentHash is the sum modulo 2^256 of rowHash over all replicated rows, least significant word first. A sum does not depend on
-// order, so a scan of the rows can recompute it. A write updates the sum by subtracting the old row's hash and adding the new
-// row's hash.
+// contentHash is the sum of rowHash over all replicated rows, modulo 2^256. The least significant word comes first. A sum does
+// not depend on order, so a scan of the rows can recompute it. A write updates the sum by subtracting the old row's hash and
+// adding the new row's hash.
 type contentHash [4]uint64
 
 func (c *contentHash) add(h [32]byte) {
@@ -85,7 +85,8 @@ type hashedEntry struct {
 }
 
 // hashRing is a ring buffer of the newest entries. An entry's slot is its Raft index modulo the ring's size. Raft's internal
-// entries never reach the state machine, so their slots keep older entries. A lookup must therefore compare the index.
+// entries never reach the state machine, so their slots still hold older entries. A lookup must therefore check that the entry in
+// the slot has the requested index.
 type hashRing struct {
 	mu      sync.Mutex
 	entries [hashedEntries]hashedEntry

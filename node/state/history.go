@@ -77,11 +77,11 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 	return entries, seq <= rec.lineage.Seq, nil
 }
 
-// publicStrands returns all public strands of rec whose disclosures are stored, including those of earlier versions that a
-// recovery could restore.
+// publicStrands returns all public strands of rec whose disclosures are stored. That includes the strands of earlier versions, if
+// a recovery could restore those versions.
 //
-// It reads all disclosures in one scan. With a separate lookup for each digest, private strands would make the call slower, and
-// so reveal their existence.
+// publicStrands reads all disclosures in one scan. With a separate lookup for each digest, private strands would make the call
+// slower, and so reveal their existence.
 func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, error) {
 	strands := make(map[registry.Digest]*strandRow)
 	for i := range rec.Strands {
@@ -100,7 +100,7 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 }
 
 // keptStrands returns the disclosures that only earlier versions of rec refer to. They are kept for a while, in case a recovery
-// restores such a version. The result includes expired ones that have not been deleted yet.
+// restores such a version. The result includes expired disclosures that have not been deleted yet.
 func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	prefix := rec.ref.keyIn(spaceDisclosure)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})

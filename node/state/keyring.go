@@ -20,8 +20,8 @@ type providerKeys struct {
 	ring registry.Keyring
 
 	// recheckUntil lets most signature checks be skipped: only statements that were stored up to this time must be rechecked
-	// against the keyring. It is 0 if the provider never had a key stolen or an operation undone. If the provider had either, it
-	// is the time of the provider's newest operation. A later statement was already checked against the current keys.
+	// against the keyring. A later statement was already checked against the current keys. If the provider ever had a key stolen
+	// or an operation undone, the value is the time of the provider's newest operation. Otherwise it is 0.
 	recheckUntil registry.Millis
 }
 
@@ -72,9 +72,9 @@ func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 	return all, nil
 }
 
-// validAcceptance returns the acceptance state of a strand if its last statement is valid, and nil otherwise. It
-// applies the same rule as a client that verifies proofs. The keys of a provider in another country are not stored
-// here, so its statement is assumed to be valid.
+// validAcceptance returns the acceptance state of a strand if the last statement about the strand is valid, and nil otherwise. It
+// applies the same rule as a client that verifies proofs. A foreign provider's statement is assumed to be valid, because that
+// provider's keys are not stored here.
 func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
 	last := strand.Accepted
 	r := committed{s.db}
@@ -121,16 +121,16 @@ func lastStatementIsValid(r reader, here registry.Country, passport *record, str
 }
 
 // validAfterImport reports whether a local provider's statement may be imported with a passport that moves here. The signing key
-// must be valid both when the old registry stored the statement (the "logged" argument) and now, when this registry writes its
-// own entry.
+// must be valid at two times: when the old registry stored the statement (the "logged" argument), and now, when this registry
+// writes its own entry.
 func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
 	rec, err := loadRecord(in, a.Iss)
 	if err != nil {
 		return false, err
 	}
 
-	// Below this cluster version, some nodes may run a release that never rechecks an imported statement. So import the statement
-	// only if the provider's current record still lists the key.
+	// Below this cluster version, some nodes may run a release that never rechecks an imported statement. The statement must
+	// therefore be valid under the provider's current record, or it is not imported.
 	if in.counters.ClusterVersion < versionWithGrants {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)

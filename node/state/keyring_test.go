@@ -73,9 +73,10 @@ func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture,
 	}
 }
 
-// A provider accepts a strand, and then its keys change. Node, proof and resolver must agree on whether the acceptance is still
-// valid, even after the passport has moved to another country and back. The acceptance is void in two cases: its key is declared
-// stolen as of a time before the acceptance, or the key is removed without being retired. Changes that were undone are ignored.
+// A provider accepts a strand, and then the provider's keys change. Node, proof and resolver must agree on whether the acceptance
+// is still valid, even after the passport has moved to another country and back. The acceptance is void in two cases: its key is
+// declared stolen as of a time before the acceptance, or the key is removed without being retired. Changes that were undone are
+// ignored.
 func TestAcceptanceIsVoidIfKeyIsStolenOrDropped(t *testing.T) {
 	t.Parallel()
 	const long = 2 * time.Hour

@@ -8,8 +8,8 @@ import (
 
 // This file builds the database keys. All rows of one kind and one record share a prefix, so they can be read as a range.
 
-// The key spaces, which are the first byte of a key. Each comment gives the rest of the key, with sizes in bytes, and
-// then the value. "ref" identifies a record (see the type ref). DESIGN.md has the full table.
+// The key spaces. A key's space is its first byte. Each comment gives the rest of the key, with sizes in bytes, and then the
+// value. "ref" identifies a record (see the type ref). DESIGN.md has the full table.
 const (
 	// A strand is a part of a passport's data. In the keys below, "strand" is the digest of the strand's disclosure (its clear
 	// text).

@@ -121,7 +121,8 @@ func (rec *record) strand(d registry.Digest) *strandRow {
 func (s *strandRow) digest() registry.Digest { return digestOf(s.appendText(nil)) }
 
 // findOperation returns the seq of the record's operation whose name (hash) is op. rec itself holds the names of three
-// operations: the first, the newest, and the one with the current version. All other names are looked up in an index.
+// operations: the first, the newest, and the one that contains the record's current version. All other names are looked up in an
+// index.
 func findOperation(r reader, rec *record, op registry.OpID) (seq uint64, found bool, err error) {
 	switch op {
 	case rec.id.Create():

@@ -203,8 +203,8 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 // LogSize returns the number of log entries that have been added to the log's Merkle tree.
 func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
-// EntriesLeftToBackfill returns how many log entries BackfillMerkleTrees still has to add to the Merkle trees. At VersionWithLog
-// and above it returns 0, because the next seal adds the entries.
+// EntriesLeftToBackfill returns how many log entries BackfillMerkleTrees still has to add to the Merkle trees. The result is 0 at
+// VersionWithLog and above, because the next seal adds the entries.
 func (s *Store) EntriesLeftToBackfill() uint64 {
 	cur := s.visible.Load()
 	if cur.counters.ClusterVersion >= VersionWithLog {
@@ -280,8 +280,8 @@ func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
 	return row.entry.Leaf()
 }
 
-// verifyLog rebuilds the log's Merkle tree from the log entries, and the map from its rows, and compares both with the stored
-// trees. r must be a snapshot.
+// verifyLog rebuilds the log's Merkle tree from the log entries, and the Merkle map from the map's rows. It compares both results
+// with the stored trees. r must be a snapshot.
 func verifyLog(ctx context.Context, r pebble.Reader) error {
 	var counters countersRow
 	if _, err := (committed{r}).view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {

@@ -56,8 +56,8 @@ func (fx *fixture) applySyntheticCreates(entries int) {
 	}
 }
 
-// Below VersionWithLog, BackfillMerkleTrees builds the Merkle log and map in the background. After the upgrade, every node must have
-// the same trees, however far its backfill had got, and even if it crashed during the backfill.
+// Below VersionWithLog, BackfillMerkleTrees builds the Merkle log and map in the background. After the upgrade, every node must
+// have the same trees. It must not matter how far a node's backfill had got, or whether the node crashed during the backfill.
 func TestMerkleTreesDoNotDependOnBackfillProgress(t *testing.T) {
 	t.Parallel()
 	open := func(fs vfs.FS) *Store {
@@ -458,8 +458,8 @@ func TestMapVerificationCanBeCancelled(t *testing.T) {
 	}
 }
 
-// When the cluster version is raised, the current policy becomes the log's first policy, even if its version is above 1. If the
-// registry has no policy yet, the log starts with the first one that is set.
+// When the cluster version is raised, the current policy becomes the log's first policy, even if the policy's version is above 1.
+// If the registry has no policy yet, the log starts with the first policy that is set.
 func TestLogBeginsWithCurrentPolicyAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, before := range []uint64{0, 1, 3} { // the number of policies before the upgrade

@@ -10,9 +10,9 @@ import (
 
 // This file defines the entries of the registry's log, and their encoding.
 //
-// Each entry concerns one subject: a record, a strand (a part of a passport's data), the policy or the root zone. It commits to a
-// signed object by a salted hash. Each entry is also a leaf of the log's Merkle tree. A seal is a periodic entry with the root of
-// the Merkle map, which summarises the entries of every subject.
+// Each entry concerns one subject: a record, a strand (a part of a passport's data), the policy or the root zone. An entry holds
+// a commitment, which is the salted hash of a signed object. Each entry is also a leaf of the log's Merkle tree. The Merkle map
+// summarises the entries of every subject. A seal is a periodic entry that holds the map's root.
 
 // actEntries maps an operation's act to its log entry type.
 var actEntries = map[registry.Act]registry.EntryType{
@@ -32,8 +32,9 @@ var orgStatusEntries = map[registry.OrgStatus]registry.EntryType{
 //
 // Seq counts from 0 within the subject:
 //   - for an operation, it is the operation's seq;
-//   - for an acceptance (a provider's statement that it stores a strand), it is the number of earlier ones;
-//   - for a change of status, it is the number of earlier such changes.
+//   - for an acceptance (a provider's statement that it stores a strand), it is the number of earlier statements about the
+//     strand;
+//   - for a change of status, it is the number of earlier status changes.
 type LogEntry struct {
 	Position uint64 // from 0, without gaps
 	Type     registry.EntryType

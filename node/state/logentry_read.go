@@ -16,17 +16,17 @@ import (
 // This file reads the registry's log, and notifies readers of new entries.
 //
 // Each entry concerns one subject. Passports and their strands (parts of the holder's data) are private subjects. Organisations,
-// the policy and the root zone (the list of all registries) are public ones. The log also has seals: periodic entries with the
-// root of the Merkle map, which change no record.
+// the policy and the root zone (the list of all registries) are public ones. The log also has seals. A seal is a periodic entry
+// that holds the root of the Merkle map, and changes no record.
 
 // LogEntries returns up to limit entries of the registry's log, beginning at the given position. It returns fewer only at the end
 // of the log.
 //
 // Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies contain the
-// signed object, which costs one or two more reads each.
+// signed object, so each of them costs one or two more reads.
 //
 // The entries and their TimelineNumber are read from the same commit. Otherwise an entry could get the number of another
-// timeline, in which that position holds a different entry.
+// timeline, which has a different entry at the same position.
 func (s *Store) LogEntries(firstPosition uint64, limit int) ([]LogEntry, error) {
 	cur := s.visible.Load() // load this before taking the snapshot, so that the snapshot is at least as new
 	if firstPosition >= cur.counters.NextPosition {

@@ -154,8 +154,8 @@ func (m *model) retainDisclosures(r *modelRecord, op *registry.Operation) {
 	}
 }
 
-// canUndo reports whether the operations in stack can be undone. They can if the preceding record has a key that outranks all of
-// their signing keys.
+// canUndo reports whether the operations in stack can be undone. They can be undone if the record before them has a key that
+// outranks every key that signed one of them.
 func (m *model) canUndo(r *modelRecord, stack []registry.EffectiveOperation) bool {
 	base := r.record(stack[0].Base)
 	return !slices.ContainsFunc(stack, func(s registry.EffectiveOperation) bool { return base.Rank(s.Signer) == 0 })

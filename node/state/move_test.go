@@ -36,8 +36,8 @@ func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operat
 	return op
 }
 
-// arrivalOf returns the arrival request for moving p out of fx's country. It attaches the bundle of the record with the ID
-// bundleOf, which is p.id in a valid request.
+// arrivalOf returns the arrival request for moving p out of fx's country. The bundleOf argument is the ID of the record whose
+// bundle is attached. In a valid request, bundleOf is p.id.
 func (fx *fixture) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Disclosure) []byte {
 	b, pages := fx.publishBundle(bundleOf, proof.Query{Disclosures: known})
 	return proof.Attach(fx.signArrival(p, b), pages)
@@ -412,8 +412,8 @@ func TestPassportSurvivesFourMovesBetweenCountries(t *testing.T) {
 	moveFourTimes(t, 5) // test every fifth of the 16 routes
 }
 
-// moveFourTimes tests one in every oneIn routes. A route is a number with one bit per move. The bit picks which of the two other
-// countries is the destination.
+// moveFourTimes tests a sample of the routes: for example, every fifth route if oneIn is 5. A route is a number with one bit per
+// move. The bit picks which of the two other countries is the destination.
 func moveFourTimes(t *testing.T, oneIn int) {
 	for route := 0; route < 1<<registry.MaxMoves; route += oneIn {
 		t.Run(fmt.Sprintf("%04b", route), func(t *testing.T) {

@@ -15,10 +15,11 @@ import (
 // versionWithNames is the first cluster version at which new names are checked, and the index uses names.FoldForSearch.
 const versionWithNames = 3
 
-// checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower
-// cluster version is exempt: the organisation can keep it while changing other fields, and a recovery can restore it.
+// checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower cluster version
+// is exempt: the organisation can keep it while changing other fields, and a recovery can restore it.
 //
-// Only the leader calls it. ApplyBatch must accept a name that was proposed before the cluster version was raised.
+// Only the leader calls checkName. ApplyBatch does not, because it must accept a name that was proposed before the cluster
+// version was raised.
 func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 	record := valid.Operation().Record
 	if clusterVersion < versionWithNames || record == nil || record.Kind != registry.Organisation {
@@ -122,8 +123,8 @@ func (a *applier) refoldFrom(r ref) error {
 }
 
 // foldName folds names at cluster versions 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in European
-// names. It does not use unicode.ToLower, because the results are keys of the replicated state. Two releases with different
-// Unicode tables would fork the state.
+// names. The folded names are keys of the replicated state. foldName therefore avoids unicode.ToLower, with which two releases
+// that have different Unicode tables would fork the state.
 func foldName(name string) string { return strings.Map(foldRune, name) }
 
 // foldRune maps an upper-case letter to lower case.

@@ -6,11 +6,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file applies operations, the signed changes of a record, after validate.go has validated them.
+// This file applies operations after validate.go has validated them. An operation is a signed change of a record.
 //
 // A passport's record lists its strands only as digests. A disclosure is the clear text behind a digest. It is stored with the
 // strand's acceptance, the provider's statement that it stores the strand. When a strand is removed from the record, a recovery
-// could still undo the removal. While that is possible, the disclosure is "kept" in a row of its own. After that it is dropped.
+// could still undo the removal. While that is possible, the disclosure is "kept" in a row of its own. After that the disclosure
+// is dropped.
 
 // applyOperation appends the operation's log entry and writes the new version of the record.
 func (a *applier) applyOperation(valid validatedOp) (Result, error) {
@@ -94,9 +95,9 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// storeOperation writes an operation to a row of its own, and adds an index row from the operation's name (its hash) to its seq.
-// It uses addRow, which requires new keys. The keys are new because each operation has a higher seq than the last, and is stored
-// here only once.
+// storeOperation writes an operation to a row of its own. It also adds an index row that maps the operation's name (hash) to the
+// operation's seq. It uses addRow, which requires new keys. The keys are new because each operation has a higher seq than the
+// previous one, and is stored here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
@@ -148,9 +149,9 @@ func (a *applier) fillStrands(valid validatedOp, next *record) error {
 	return a.keepStrands(valid, next)
 }
 
-// takeStrand returns the disclosure for a digest with its acceptance state, or nil if there is none. It looks in the
-// previous record, then among the kept disclosures, and then among those sent with the operation. A kept disclosure is
-// removed from spaceDisclosure, because it returns to the record's row.
+// takeStrand returns the disclosure that has the given digest, together with the strand's acceptance state. It returns nil if
+// there is no such disclosure. It looks in the previous record, then among the kept disclosures, and then among those sent with
+// the operation. A kept disclosure moves back into the record's row, and so is removed from spaceDisclosure.
 func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent []registry.Disclosure) (*strandRow, error) {
 	if before != nil {
 		if s := before.strand(digest); s != nil {
@@ -181,7 +182,7 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 }
 
 // newDisclosure returns the row for a disclosure that is not stored. If the same disclosure was dropped earlier, the row inherits
-// the acceptance state that it had then. rec is nil for a new record.
+// the dropped disclosure's acceptance state. rec is nil for a new record.
 func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow, error) {
 	s, err := newStrandRow(d)
 	if err != nil || rec == nil {

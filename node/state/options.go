@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache.
-// A larger cache gains little: within a node's 1 GiB it could hold only a few per cent of the data blocks, and the
-// operating system caches the files in free memory anyway.
+// The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache. A larger
+// cache gains little. Within a node's 1 GiB of memory, the cache could hold only a few per cent of the data blocks. Besides, the
+// operating system caches the files in free memory.
 const (
 	DefaultCacheBytes    = 128 << 20
 	DefaultMemTableBytes = 16 << 20
@@ -26,7 +26,7 @@ const (
 type Options struct {
 	FS vfs.FS // nil means the operating system's file system
 
-	// Zone looks up countries in the root zone, the signed list of all registries. Only Check uses it. If it is nil, Check
+	// Zone looks up countries in the root zone, the signed list of all registries. Only Check uses it. If Zone is nil, Check
 	// rejects transfers and everything that comes from another country.
 	Zone TrustFunc
 
@@ -89,8 +89,8 @@ const (
 )
 
 // flushesPerCompaction is how many flushed memtables are merged into the next level together. Keys are random, so each such
-// compaction rewrites that whole level. A higher value reduces disk writes, but a lookup must check one Bloom filter per unmerged
-// flush.
+// compaction rewrites that whole level. A higher value reduces disk writes, but slows lookups, which must check one Bloom filter
+// for each memtable that is flushed and not yet merged.
 const flushesPerCompaction = 4
 
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
@@ -112,7 +112,7 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 	d.Configure(p)
 
 	// Allow two concurrent compactions. With only one, a slow compaction lets flushes pile up until Pebble stops all writes. The
-	// second runs only for an erasure scrub, or when there is a backlog.
+	// second compaction runs only for an erasure scrub, or when there is a backlog.
 	p.CompactionConcurrencyRange = func() (lower, upper int) { return 1, 2 }
 	// Disable compactions over three levels, which can be ten times as large as those over two.
 	p.Experimental.MultiLevelCompactionHeuristic = pebble.NoMultiLevel{}

@@ -34,8 +34,8 @@ type organisation struct {
 	keys   providerKeys
 }
 
-// provider returns the provider with this identifier, local or foreign. It adds the provider's version counter to st, the list of
-// counters that the caller's response depends on.
+// provider returns the local or foreign provider with the given identifier. It adds the provider's version counter to st, which
+// lists the counters that the caller's response depends on.
 func (s *Store) provider(id registry.ID, st *view.ChangeStamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {

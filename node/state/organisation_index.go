@@ -8,7 +8,7 @@ import "github.com/dcann/dcann/registry"
 // For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new version.
 
 // organisationChanged carries the accreditation over to the organisation's new record, and updates the indexes. If the operation
-// changes the status, organisationChanged appends a second log entry.
+// changes the organisation's status, organisationChanged appends a second log entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	status := orgStatusRow{}

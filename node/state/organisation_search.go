@@ -45,8 +45,8 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
-// SearchOrganisations returns one page of the organisations that match q. They are sorted by name if q sets Name or ByName, and
-// sets neither LEI nor Domain. Otherwise they are sorted by the digests in their identifiers.
+// SearchOrganisations returns one page of the organisations that match q. They are sorted by name if q sets Name or ByName,
+// provided that q.LEI and q.Domain are empty. Otherwise they are sorted by the digests in their identifiers.
 //
 // Pass nextCursor as q.After in the following call. nextCursor is empty on the last page. Any page may be shorter than q.Limit,
 // because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a bad q.After.
@@ -150,8 +150,8 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 	return v, nil
 }
 
-// selects reports whether an organisation matches all filters of q. status says whether the organisation's record is active or
-// deactivated. orgStatus is its accreditation status, which is compared with q.Status.
+// selects reports whether an organisation matches all filters of q. The status argument says whether the organisation's record is
+// active or deactivated. orgStatus is the accreditation status, which is compared with q.Status.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active:

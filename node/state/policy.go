@@ -14,8 +14,8 @@ import (
 // validatePolicy validates a signed policy. For the error kinds, see SignedPolicy.Check.
 //
 // On the leader (in.proposing), a repeat of the current policy is a duplicate, and a repeat of an earlier policy is rejected with
-// Conflict. ApplyBatch treats both repeats as duplicates. ApplyBatch verifies a policy's signature again, which is cheap because
-// policies are rare.
+// Conflict. ApplyBatch treats both kinds of repeat as duplicates. It also verifies a policy's signature again, which is cheap
+// because policies are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
 		_, storedName, err := loadPolicy(in, p.Version)
@@ -71,8 +71,9 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 
 // appendPolicyEntry appends an accepted policy to the registry's log.
 //
-// Policies have entries only once the cluster version has reached VersionWithLog, and the entries are numbered (seq) from 0. For
-// example, if policy version 3 was in force at that time, it has seq 0, and policy version 4 has seq 1.
+// Policies have entries only once the cluster version has reached VersionWithLog. The entries are numbered from 0 (seq). For
+// example, if policy version 3 was in force when the cluster reached VersionWithLog, that policy has seq 0, and policy version 4
+// has seq 1.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version
 	found, err := a.w.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })

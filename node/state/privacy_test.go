@@ -26,7 +26,7 @@ func (fx *fixture) createPassportWithDecoys(o *org, visibility registry.Visibili
 }
 
 // A change to a private strand or to its provider must not affect the public record. A new log position would reveal the strand.
-// So would a cache miss, because rebuilding the response takes longer.
+// A cache miss would reveal it too, because rebuilding the response takes longer.
 func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
@@ -90,8 +90,8 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 // After a provider has changed its URL, the first read of a record with a public strand looks that provider up. A private strand
 // must not cause that lookup, because the extra time would reveal the strand.
 //
-// It is enough to count provider lookups, because apart from them Store.Record always reads exactly one row. The test detects a
-// lookup by the new entry that it leaves in the organisation cache.
+// It is enough to count provider lookups, because Store.Record always reads exactly one other row. Each lookup adds an entry to
+// the organisation cache, which is how the test detects it.
 func TestProviderLookupDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {

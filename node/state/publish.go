@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file stores the published checkpoint, which is the signed size and root of the log's Merkle tree, and gives signers and
-// readers access to that tree.
+// This file stores the published checkpoint, which is the signed size and root of the log's Merkle tree. The file also gives
+// signers and readers access to that tree.
 //
-// The tree has one leaf for each log entry. A checkpoint always ends in a seal: a leaf with the root of the Merkle map, which
-// summarises the entries of each record. A restore from a backup begins a new timeline. Each timeline signs under its own log
-// name, the origin.
+// The tree has one leaf for each log entry. A checkpoint always ends in a seal, which is a leaf that holds the root of the Merkle
+// map. The map summarises the entries of each record. A restore from a backup begins a new timeline. Each timeline has its own
+// log name (origin), under which its checkpoints are signed.
 
 // Publication is the newest signed checkpoint of one timeline. It must not be modified.
 type Publication struct {
@@ -34,7 +34,7 @@ type Publication struct {
 }
 
 // maxRewind limits how many log entries a node reads at startup to roll the newest map back to the published one. The published
-// seal is further behind only if the registry has stopped publishing.
+// seal lags by more than this many entries only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
 // checkpointRow holds the bytes of the last CheckpointCommand of a timeline.
@@ -43,8 +43,8 @@ type checkpointRow struct {
 	Command []byte
 }
 
-// CheckpointProposal returns a proposal to publish a signed checkpoint, given the note verifier key of its signature. The
-// command must be the only one in its Raft entry.
+// CheckpointProposal returns a proposal to publish a signed checkpoint. verifierKey is the key that verifies the checkpoint's
+// signature, in the signed note format. The command must be the only one in its Raft entry.
 func CheckpointProposal(verifierKey, signedCheckpoint string) (Proposal, error) {
 	c := Command{Type: CheckpointCommand, Bytes: []byte(verifierKey + "\n" + signedCheckpoint)}
 	_, err := parsePublication(c.Bytes)
@@ -80,9 +80,9 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 		return Result{}, c.unreadable(err)
 	}
 
-	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the log to Pebble
-	// before the rest of its Raft entry is written. After a crash in between, the node would replay the entry with a log that is
-	// ahead of the checkpoint. It would then reject a command that the other nodes accepted.
+	// A checkpoint must not share its Raft entry with a seal. When a seal has a large backlog, parts of the log are written to
+	// Pebble before the rest of the Raft entry. After a crash between these writes, the node would replay the entry with a log
+	// that is ahead of the checkpoint. The node would then reject a command that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
@@ -249,8 +249,9 @@ func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bo
 		return c, false
 	}
 
-	// The origin ends in the timeline number, unless it is certain that the registry was never restored. Cluster version 1 did
-	// not record restores, so certainty requires a single timeline that began with an empty log.
+	// The origin ends in the timeline number. The number is omitted only if the registry has certainly never been restored, which
+	// requires a single timeline that began with an empty log. A timeline that began later may follow a restore at cluster
+	// version 1, where restores were not recorded.
 	suffix := present.Number
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0
@@ -261,7 +262,7 @@ func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bo
 	}, true
 }
 
-// CheckRoot checks that the stored log had this root at this size, and that it then ended in a seal.
+// CheckRoot checks that the stored log, when it had the given size, had the given root and ended in a seal.
 //
 // The error wraps proof.ErrOtherRoot only if the stored log provably had a different root. A failed read or a damaged tile never
 // causes that error.
@@ -323,8 +324,8 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 	return seal, hashes, nil
 }
 
-// Tile returns a tile (a block of up to 256 hashes or entries) as C2SP tlog-tiles specifies, at most 21 KiB. The error's kind
-// is NotFound if the published log does not have the whole tile.
+// Tile returns a tile (a block of up to 256 hashes or entries) in the format of C2SP tlog-tiles. A tile takes at most 21 KiB. The
+// error's kind is NotFound if the published log does not have the whole tile.
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 	if p := l.CurrentPublication(); p == nil || !t.ExistsAtSize(p.Size) {
 		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint gives the log's current size",

@@ -34,8 +34,8 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 }
 
 // bloomReader is a reader for rows that usually do not exist, such as the record that a create operation is about to add. It
-// checks the Bloom filters of all LSM levels before it reads a block. Pebble's Get, which the "committed" reader uses, skips the
-// filters of the lowest level, where nearly all rows are. Get therefore reads a block from the disk even for a missing row.
+// checks the Bloom filters of all LSM levels before it reads a block. The "committed" reader uses Pebble's Get instead. Get skips
+// the filters of the lowest level, which holds nearly all rows, and so reads a block from the disk even for a missing row.
 //
 // A bloomReader sees the rows as of its first read, until its close method resets it. It is not safe for concurrent use.
 type bloomReader struct {

@@ -313,8 +313,8 @@ func (a *acceptedRow) state() *registry.AcceptanceState {
 	return &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: a.Time, Count: a.Count}
 }
 
-// fromEarlierStay reports whether the provider's last statement about a strand was made before the passport moved
-// abroad and returned. Such a row has only its Count. a may be nil.
+// fromEarlierStay reports whether the provider's last statement about a strand was made before the passport moved abroad and
+// returned. In such a row, only Count is set. The receiver may be nil.
 func (a *acceptedRow) fromEarlierStay() bool { return a != nil && a.Time == 0 }
 
 func newAcceptedRow(s registry.AcceptanceState) *acceptedRow {

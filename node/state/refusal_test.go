@@ -79,8 +79,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
 
-	// Operations a and b follow the same head, and both pass Check. They are applied in the order a, b, a: the first succeeds,
-	// the second conflicts, and the third is a duplicate.
+	// The operations "a" and "b" follow the same head, and both pass Check. They are applied in the order "a", "b", "a": the
+	// first succeeds, the second conflicts, and the third is a duplicate.
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
 		c, known, err := fx.store.Check(op, fx.now)

@@ -67,9 +67,9 @@ func newAgedCountry(b *testing.B) *network {
 	return &network{xa: fx, trust: trust}
 }
 
-// agedPassports creates passports with long histories, at 30 operations a day. As in a wallet, updates are signed with a key
-// below the strongest. Each passport has one public strand. If strands > 1, the others are private, and each update replaces one
-// of them.
+// agedPassports creates passports with long histories, at 30 operations a day. As in a wallet, updates are signed with one of the
+// weaker keys. Each passport has one public strand. If strands > 1, the remaining strands are private, and each update replaces
+// one of them.
 func (fx *fixture) agedPassports(count, operations, strands int) (ids []registry.ID) {
 	provider := fx.createProvider("Vault " + strconv.Itoa(operations))
 	public := fx.newStrand("purchases", provider.id)

@@ -16,8 +16,9 @@ import (
 )
 
 // A company caches records in a table, using two resolvers and the algorithm of docs/recipes/customers.py. The test injects
-// outages and lost responses. Each row has an asOf time, at which it was known to be up to date. Every row that the company would
-// use must match what the registries had published at asOf or later. The SEED environment variable selects the random history.
+// outages and lost responses. Each row has an asOf time, at which the row was known to be up to date. If the company would use a
+// row, the row must match what the registries had published at asOf or later. The SEED environment variable selects the random
+// history.
 func TestChangeFeedKeepsCompanyCacheUpToDate(t *testing.T) {
 	useCompressorOutsideBubble(t)
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -67,8 +68,8 @@ func (c *company) work() {
 		c.t.Cleanup(c.second.Close)
 	}
 
-	// A resolver withholds a strand if it has verified a change to the strand, and a restore has lost that change. A new resolver
-	// remembers no such change, so it returns the registry's actual state.
+	// A resolver withholds a strand if it has verified a change to the strand, and that change was then lost in a restore. A new
+	// resolver remembers no such change, so it returns the registry's actual state.
 	fresh := resolver.New(c, resolver.Options{Now: c.clock})
 	defer fresh.Close()
 	for _, id := range c.ids {

@@ -191,7 +191,7 @@ func (h *followedHistory) text(found *resolver.Result) string {
 }
 
 // awaitFinal advances the clock through a recovery window. An hour before the window ends, it refreshes the cached results.
-// Without that refresh, the resolver would refetch them at the end of the window merely because they are old.
+// Without that refresh, the resolver would refetch the results at the end of the window merely because they are old.
 func (h *followedHistory) awaitFinal() {
 	h.check()
 	h.advance(untilFinal - time.Hour)

@@ -198,8 +198,8 @@ func (h *rememberedHistory) lengthenWindow() {
 	}
 }
 
-// restore restores xa from a backup, which loses a change that the resolver has verified. The passport's history then grows past
-// its former length, and finally the holder repairs it with the strongest key.
+// restore restores xa from a backup. The backup lacks a change that the resolver has already verified. The passport's history
+// then grows past its former length. Finally, the holder repairs the passport with the strongest key.
 func (h *rememberedHistory) restore() {
 	p := h.newHolder()
 	h.check()

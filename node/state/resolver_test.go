@@ -38,8 +38,8 @@ func (n *network) Registry(_ context.Context, c registry.Country) (resolver.Regi
 	return resolver.Registry{Nodes: []string{"http://" + string(c)}, Signers: n.trust, Transport: n}, nil
 }
 
-// setFailure makes requests to country c fail with the given kind. It is safe for concurrent use, because fetches that a search
-// has abandoned may still be running.
+// setFailure makes requests to country c fail with the given kind. It is safe for concurrent use, because a search may abandon
+// fetches that are still running.
 func (n *network) setFailure(c registry.Country, kind resolver.Kind) { n.failures.Store(c, kind) }
 
 func (n *network) clearFailures() { n.failures.Clear() }

@@ -10,14 +10,14 @@ import (
 // digest.
 //
 // During the recovery window, the holder can undo an operation with a stronger key. This is called a recovery. It restores the
-// version before the operation, called the operation's base. So a disclosure must be kept while either the current record or the
-// base of an undoable operation refers to it.
+// version before the operation, called the operation's base. A disclosure must therefore be kept while either the current record
+// or the base of an undoable operation refers to it.
 //
-// For example, with a window of three days, an update on Monday removes a strand. Its disclosure is kept until Thursday. If the
-// bases of several undoable operations refer to a disclosure, the newest operation sets the expiry.
+// For example, with a window of three days, an update on Monday removes a strand. The strand's disclosure is kept until Thursday.
+// If the bases of several undoable operations refer to a disclosure, the newest operation sets the expiry.
 //
-// Disclosures that only a base needs are stored in spaceDisclosure. Each has a task in spaceDue that drops it when it expires. A
-// later policy with a longer window does not by itself change these times.
+// Disclosures that only a base needs are stored in spaceDisclosure. For each of them, a task in spaceDue drops the disclosure at
+// its expiry. A later policy with a longer window does not by itself change these times.
 
 // retention computes when disclosures expire, as of one operation that is being applied.
 type retention struct {
@@ -49,9 +49,9 @@ func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 	return 0, nil
 }
 
-// noLongerUndoable returns the operations that stop being undoable with the current operation. There are three causes: a recovery
-// undid them, their window has ended, or the holder has since signed an operation with the strongest key, which cannot be
-// overruled.
+// noLongerUndoable returns the operations that stop being undoable when the current operation is applied. There are three causes:
+// a recovery has undone them, their window has ended, or the holder has since signed an operation with the strongest key. That
+// key cannot be overruled.
 func (ret *retention) noLongerUndoable() (ended []registry.EffectiveOperation) {
 	before := ret.before.lineage
 	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
@@ -170,8 +170,8 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 
 // drop finishes the removal of a disclosure whose row is gone: it queues the old bytes to be wiped from the files.
 //
-// It preserves the strand's acceptance state (Accepted). The provider's statements about a strand are numbered in the public log,
-// and the numbers must continue if the disclosure is sent again.
+// drop preserves the strand's acceptance state (Accepted). The provider's statements about a strand are numbered in the public
+// log, and the numbering must continue if the disclosure is sent again.
 func (a *applier) drop(r ref, digest registry.Digest, s *strandRow) error {
 	d := digest.Bytes()
 	a.queueScrub(r.disclosure(d))

@@ -45,8 +45,8 @@ func (fx *fixture) wantStrands(p *person, want ...registry.Disclosure) {
 	}
 }
 
-// A disclosure that a weaker key removes is retained as long as a stronger key can undo the removal. During that time the holder
-// need not send it again. Afterwards it is deleted.
+// When a weaker key removes a disclosure, the disclosure is retained as long as a stronger key can undo the removal. During that
+// time the holder need not send the disclosure again. Afterwards the disclosure is deleted.
 func TestRemovedDisclosureIsRetainedForRecoveryWindow(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
@@ -131,7 +131,7 @@ func TestDisclosureIsRetainedWhileRemovalIsReversible(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A recover operation immediately drops the disclosures that only the undone operations referred to. The disclosures that the
+// A recover operation immediately drops a disclosure if only the undone operations referred to it. The disclosures that the
 // record had before those operations are retained for a new recovery window.
 func TestRecoveryDeletesDisclosuresOfUndoneOperations(t *testing.T) {
 	t.Parallel()
@@ -313,8 +313,8 @@ func TestExpiredDisclosuresAreDroppedInSteps(t *testing.T) {
 	fx.checkReplay()
 }
 
-// The store retains the disclosures that a weaker key removes, in case the removal is undone. Once the strongest key has signed a
-// later operation, the removal is final, and the store drops them.
+// When a weaker key removes disclosures, the store retains them in case the removal is undone. Once the strongest key has signed
+// a later operation, the removal is final, and the store drops the disclosures.
 func TestDisclosureIsDeletedWhenRemovalBecomesFinal(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -13,15 +13,15 @@ import (
 )
 
 // This file implements the erasure scrub, which wipes erased data from the SSTables. Deleting a key in Pebble only adds a
-// tombstone, and the old value stays in the files until a compaction. So ApplyBatch queues each such key (scrub_queue.go), and a
-// scrub pass forces the compactions. A pass has three phases, each in bounded steps:
+// tombstone, and the old value stays in the files until a compaction. ApplyBatch therefore queues the key of each erased value
+// (scrub_queue.go), and a scrub pass forces the compactions. A pass has three phases, each of which runs in bounded steps:
 //
 //  1. It writes each queued key again.
-//  2. It compacts the tables with these writes down to the last level, which drops all old values (scrub_tables.go).
+//  2. It compacts the tables that hold these writes down to the last level. This drops all old values (scrub_tables.go).
 //  3. It waits until the replaced tables are deleted.
 
-// scrubRow is the progress of the latest scrub pass. It is stored in the same database, so it stays consistent with the SSTables
-// after a crash, and in a copy.
+// scrubRow is the progress of the latest scrub pass. The row is stored in the database that is being scrubbed. It therefore stays
+// consistent with the SSTables, even after a crash or in a copy of the database.
 type scrubRow struct {
 	_         struct{}        `cbor:",toarray"`
 	Clean     uint64          // data erased up to this Raft index is gone from all tables
@@ -209,8 +209,8 @@ func (s *Store) loadPass() error {
 		return fmt.Errorf("row %s: %w", keyScrub, err)
 	}
 
-	// Earlier releases store no scrubRow, but they dequeue each erasure once its data is wiped. So an empty queue means that all
-	// erased data is wiped.
+	// Earlier releases store no scrubRow, but they dequeue each erasure once its data is wiped. An empty queue therefore means
+	// that all erased data is wiped.
 	if oldest, _, err := s.OldestQueuedErasure(); err == nil && oldest == 0 {
 		erasure := s.LastErasureIndex()
 		pass.scrubRow = scrubRow{Clean: erasure, Through: erasure, Rewritten: erasure, Began: pass.Began}

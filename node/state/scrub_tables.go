@@ -24,8 +24,8 @@ import (
 // longer queue touches most tables anyway.
 const maxSelectiveRows = 4096
 
-// seekTable advances pass.position to the first key at which a table above the last level still holds writes from before
-// pass.Fence. It reports whether there is such a key.
+// seekTable looks for a table above the last level that still holds writes from before pass.Fence. It advances pass.position to
+// the first key that such a table covers, and reports whether there is such a key.
 func (s *Store) seekTable(pass *scrubPass) (found bool, err error) {
 	keys, reached, err := s.queuedKeys(pass.Clean, pass.Through, maxSelectiveRows)
 	if err != nil {
@@ -99,9 +99,9 @@ func newestWrite(levels [][]pebble.SSTableInfo) (newest uint64) {
 
 func keyAfter(key []byte) []byte { return append(bytes.Clone(key), 0) }
 
-// compactRange compacts the tables that overlap a range, level by level. For a single key, each compaction reads one table and
-// the tables that it overlaps in the next level. Pebble splits its tables so that this overlap is about ten times the table's
-// size.
+// compactRange compacts the tables that overlap a range, level by level. For a single key, each compaction reads one table, plus
+// the overlapping tables in the next level. Pebble splits its tables so that the overlapping tables total about ten times the
+// size of the first table.
 func (s *Store) compactRange(ctx context.Context, start, end []byte) error {
 	s.scrub.events.counting.Store(true)
 	defer s.scrub.events.counting.Store(false)
@@ -135,8 +135,8 @@ func (s *Store) awaitDeletions(ctx context.Context) error {
 	return nil
 }
 
-// unlistedTables returns the names of the table files in the directory that are not part of the database. Each is either obsolete
-// or still being written.
+// unlistedTables returns the names of the table files that are in the directory but are not part of the database. Each is either
+// obsolete or still being written.
 func (s *Store) unlistedTables() (map[string]bool, error) {
 	names, err := s.fs.List(s.dir)
 	if err != nil {

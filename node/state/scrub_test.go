@@ -36,7 +36,7 @@ func allQueuedKeys(s *Store) ([][]byte, error) {
 const scale = 1024
 
 // scaledStore is a store with scaled-down Pebble tables. A few megabytes of data then fill as many levels as a few gigabytes
-// would in a real store. Its rows are filler, not records.
+// would in a real store. The rows of a scaledStore are filler, not records.
 type scaledStore struct {
 	*Store
 	t   *testing.T

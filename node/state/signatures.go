@@ -65,7 +65,7 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	s.receiveAll(unchecked)
 
 	// An entry that was damaged after this node encoded it can stop all other nodes. In that case this node applies its cached,
-	// undamaged batch, so that the operator can recover the cluster from this node.
+	// undamaged batch, so that the operator can use this node to recover the cluster.
 	for i, own := range changed {
 		if own != nil && s.isFatalToApply(batches[i]) {
 			batches[i] = own
@@ -102,8 +102,8 @@ func (s *Store) receiveAll(commands []*Command) {
 	workers.Wait()
 }
 
-// receive parses a command's object, and verifies its signature with the key currently stored in r. An earlier command may still
-// change that key before c is applied, so checkSignature looks the key up again.
+// receive parses a command's object, and verifies the object's signature with the key currently stored in r. An earlier command
+// may still change that key before c is applied, so checkSignature looks the key up again.
 func receive(r reader, c *Command) *receivedObject {
 	o := new(receivedObject)
 	o.object, o.parseErr = specOf(c.Type).replay(c.Bytes)
@@ -210,7 +210,7 @@ type BadSignature struct {
 	Rejected bool // false below cluster version 8, where the command is applied despite its bad signature
 }
 
-// errDamaged is the result of a command with a bad signature. The leader verified the client's signature before it proposed the
-// command, so the fault is not the client's.
+// errDamaged is the result of a command with a bad signature. The leader verified the client's signature before proposing the
+// command, so the command must have been damaged afterwards, inside the registry.
 var errDamaged = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because it was damaged inside the registry: send the request again")

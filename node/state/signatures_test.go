@@ -110,8 +110,8 @@ func TestBadSignatureIsRejected(t *testing.T) {
 	}
 }
 
-// Below cluster version 8, a command with a bad signature is reported but still applied, unless it is a policy. Release 0.19.0
-// does the same, and stored Raft logs must replay the same way.
+// Below cluster version 8, a command with a bad signature is reported but still applied, unless the command is a policy. Release
+// 0.19.0 does the same, and stored Raft logs must give the same results when this release replays them.
 func TestBadSignatureIsToleratedBeforeClusterVersion8(t *testing.T) {
 	t.Parallel()
 	fx := fixtureBelowSignaturesVersion(t)

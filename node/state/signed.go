@@ -141,8 +141,8 @@ func ParseSigned(t CommandType, signedObject []byte) (registry.Signed, error) {
 	return spec.parse(signedObject)
 }
 
-// issuerOf returns the identifier of the record that contains the signing key of o, from the header's kid, which has
-// the form <DID>#<key id>. It returns "" if kid is the key itself.
+// issuerOf returns the identifier of the record that contains the signing key of o. The identifier comes from the header's kid,
+// which has the form <DID>#<key id>. issuerOf returns "" if kid is the key itself.
 func issuerOf(o registry.Signed) registry.ID {
 	did, _, listed := strings.Cut(o.Message().Header().Kid, "#")
 	if !listed {

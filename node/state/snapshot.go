@@ -7,8 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// snapshots tracks Pebble's open read snapshots, so that the erasure scrub can wait for those that can still read erased data.
-// Snapshots are counted in generations, and each call of awaitOpen starts a new generation.
+// snapshots tracks Pebble's open read snapshots. A snapshot may still be able to read erased data, and the erasure scrub must
+// wait until such snapshots are closed. Snapshots are counted in generations, and each call of awaitOpen starts a new generation.
 type snapshots struct {
 	mu  sync.Mutex
 	gen *sync.WaitGroup // counts the open snapshots of the current generation (nil until the generation has one)

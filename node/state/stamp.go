@@ -12,7 +12,7 @@ import (
 // changed.
 
 // versionSlots is the number of version counters. They take 2 MiB, however many records there are. If two records share a slot, a
-// change to one also invalidates the other's cached responses, which only costs a read.
+// change to one also invalidates the other's cached responses. The only cost of that is an extra read.
 const versionSlots = 1 << 18
 
 // policySlot is the counter for changes of the policy. Every stamp includes it.

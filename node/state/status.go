@@ -5,11 +5,11 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file validates and applies status statements, with which the registry's operator accredits, suspends or
-// revokes an organisation.
+// This file validates and applies status statements, with which the registry's operator accredits, suspends or revokes an
+// organisation.
 //
-// An organisation's accreditation is the operator's last statement about it. Its effective status
-// can differ: an accredited organisation that changes its identity is pending until it is accredited again.
+// An organisation's accreditation is the operator's last statement about the organisation. The effective status can differ from
+// the accreditation: an accredited organisation that changes its identity is pending until it is accredited again.
 
 // validateStatus validates a status statement. Accreditation.Check lists the kinds of error.
 func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
@@ -76,8 +76,8 @@ func restrictedKeyError(key jws.Multikey, action string) error {
 		"sign with an unrestricted accreditation key", key, action)
 }
 
-// namedRecord looks up op, the version of an organisation that a status statement refers to. It returns the operation's
-// seq and its record. The record is nil if the operation contains none.
+// namedRecord looks up the operation op, with which a status statement identifies a version of an organisation. It returns the
+// operation's seq and the record in the operation. The record is nil if the operation contains none.
 func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Record, error) {
 	seq, found, err := findOperation(r, org, op)
 	if err != nil {

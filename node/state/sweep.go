@@ -10,12 +10,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file runs scheduled tasks, such as dropping an expired disclosure or purging an erased record. A task is a row
-// in spaceDue, keyed by the registry time after which it is due. Each Raft entry runs a bounded amount of due work, the
-// sweep, so that all nodes do the same work at the same index.
+// This file runs scheduled tasks, such as dropping an expired disclosure or purging an erased record. A task is a row in
+// spaceDue, keyed by the registry time after which it is due. Whenever a Raft entry is applied, a bounded amount of the due work
+// is done. This is called the sweep. All nodes thus do the same work at the same index.
 //
-// Registry time is the leader's clock, as recorded in each Raft entry. A disclosure is the clear text of a strand, a
-// part of a passport's data. When a strand leaves the record, its disclosure is kept until the removal can no longer be
+// Registry time is the leader's clock, as recorded in each Raft entry. A strand is a part of a passport's data, and a disclosure
+// is the clear text of a strand. When a strand leaves the record, its disclosure is kept until the removal can no longer be
 // undone. To scrub a key is to queue its old values to be wiped from the files.
 
 // maxSweep is the sweep's budget: how many rows one Raft entry may process, in addition to its commands.
@@ -143,8 +143,8 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes at most "budget" rows of a record from the given key spaces, and returns the budget used. Once no rows remain, it
-// deletes the purge task, whose key is "due", and reports that it is done.
+// purge removes at most "budget" rows of a record from the given key spaces, and returns the budget used. The "due" argument is
+// the key of the purge task. Once no rows remain, purge deletes that task and returns true for done.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)

@@ -146,9 +146,9 @@ func TestStrandStaysAcceptedIfResubmittedBeforeCleanup(t *testing.T) {
 	b.wantStrands(b.holder, b.strand)
 }
 
-// A registry at cluster version 1 may have nodes that run the first release, and may replay that release's Raft logs. The rows
-// written at version 1 must therefore never change, not even to fix a bug. The expected hash is the one that the first release
-// computes for these entries.
+// A registry at cluster version 1 may have nodes that run the first release. It may also replay Raft logs that were written by
+// that release. The rows written at version 1 must therefore never change, not even to fix a bug. The expected hash is the one
+// that the first release computes for these entries.
 func TestVersion1StateHashIsUnchanged(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
@@ -213,8 +213,8 @@ func TestAcceptanceFailsAsSoonAsPassportIsErased(t *testing.T) {
 	fx.wantRefused(registry.Gone, errorOf(fx.submit(fx.store.Check(last, fx.now))))
 }
 
-// After a policy lengthens the recovery window, a holder can undo an operation whose removed disclosures have already expired.
-// Those disclosures are not restored, whether or not the sweep has deleted them yet.
+// A holder's operation removes some disclosures, which later expire. A new policy then lengthens the recovery window, so the
+// holder can still undo the operation. The expired disclosures are not restored, whether or not the sweep has deleted them yet.
 func TestLongerRecoveryWindowDoesNotRestoreExpiredDisclosures(t *testing.T) {
 	t.Parallel()
 	for _, sweeps := range []int{1, maxSweep} {

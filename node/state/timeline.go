@@ -14,8 +14,8 @@ import (
 )
 
 // Timeline is one continuous history of the registry's log. A restore from a backup begins a new timeline, and so does a quorum
-// recovery that may have lost entries. From Position on, the log may then differ from what readers saw before, and the new Number
-// lets them detect that.
+// recovery that may have lost entries. From Position on, the log may then differ from what readers saw before. Readers can detect
+// that by the new Number.
 //
 // The first timeline begins when the cluster version is raised to 2. At version 1 there is none.
 type Timeline struct {
@@ -38,8 +38,9 @@ func (l Timelines) Current() Timeline {
 }
 
 // SharedHistoryEnd returns where the given timeline diverges from the current one. The two share the log entries before the
-// returned position, and the Raft entries up to the returned index. For the current timeline, both results are math.MaxUint64.
-// Number 0 also means the current timeline. known is false if there is no timeline with this number.
+// returned position, and the Raft entries up to the returned index. For the current timeline, position and index are
+// math.MaxUint64. A timelineNumber of 0 also means the current timeline. The result "known" is false if there is no timeline with
+// this number.
 func (l Timelines) SharedHistoryEnd(timelineNumber uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
@@ -95,8 +96,9 @@ func (a *applier) applyTimeline(c *Command) (Result, error) {
 	return a.beginTimeline(position, index)
 }
 
-// beginTimeline adds a timeline. Its number is not a simple count, but at least the current time in milliseconds. So two restores
-// of the same backup get different numbers, and a registry that is bootstrapped again does not reuse its old numbers.
+// beginTimeline adds a timeline. The timeline's number is not a simple count: it is at least the current time in milliseconds.
+// Two restores of the same backup therefore get different numbers, and a registry that is bootstrapped again does not reuse its
+// old numbers.
 func (a *applier) beginTimeline(position, index uint64) (Result, error) {
 	salt := a.salt(0) // random bytes that are the same on all nodes
 	i := Timeline{

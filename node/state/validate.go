@@ -4,11 +4,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file validates operations, the signed changes of a record. The leader's Check and ApplyBatch run the same code with
+// This file validates operations, the signed changes of a record. Check (on the leader) and ApplyBatch run the same code with
 // different readers. An error that wraps no registry.Kind is a failure of the store, not a rejection.
 //
 // Operations are numbered by seq, and an operation's name is its hash. Package registry has the rules, and this file supplies the
-// stored data that they need. That is mostly the record's lineage, a summary of its history.
+// stored data that the rules need. Most of that data is in the record's lineage, which summarises the record's history.
 
 // validatedOp is an operation that has passed validation, together with the record that it changes.
 type validatedOp struct {
@@ -79,8 +79,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 }
 
 // checkRevoked rejects an operation that gives a revoked organisation a new identity. Nobody will check that identity, so it
-// could only mislead. The exception is a recovery, which may restore the identity that the organisation had before the undone
-// operations.
+// could only mislead. A recovery is exempt if it restores the identity that the organisation had before the undone operations.
 func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
 	org := valid.before
 	if org == nil || org.OrgStatus == nil || org.OrgStatus.Status != registry.OrgRevoked {

@@ -42,7 +42,7 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 
 // VerifyContent checks the integrity of the whole state. It recomputes three things and compares each with its stored value: the
 // content hash (the sum of the hashes of all replicated rows), the log's Merkle tree, and the Merkle map of the records. This
-// takes minutes for a large state. It works on a snapshot, so it blocks only the erasure scrub.
+// takes minutes for a large state. VerifyContent reads from a snapshot, so it blocks nothing except the erasure scrub.
 func (s *Store) VerifyContent(ctx context.Context) error {
 	snap := s.snapshot()
 	defer snap.close()

@@ -16,8 +16,8 @@ import (
 )
 
 // This file verifies stored histories with the same verifier that clients use. Followers and restores trust the signatures that
-// the leader has checked, so nothing else on a node would find a bad signature. The check is separate from VerifyContent, whose
-// errors indicate a damaged disk.
+// the leader has checked, so nothing else on a node would find a bad signature. The check is not part of VerifyContent, because
+// an error from VerifyContent indicates a damaged disk.
 
 const (
 	recordsPerRead = 128
@@ -29,9 +29,9 @@ const (
 // errUnchecked means that this node cannot tell whether a record verifies.
 var errUnchecked = errors.New("the record cannot be checked")
 
-// VerifyHistories verifies the signed histories of all records with an ID greater than afterID, which may be empty. It calls
-// shouldContinue after each record, without holding a snapshot. If shouldContinue returns false, VerifyHistories stops, and the
-// result's Next says where to continue.
+// VerifyHistories verifies the signed histories of all records with an ID greater than afterID. afterID may be empty.
+// VerifyHistories calls shouldContinue after each record, without holding a snapshot. If shouldContinue returns false,
+// VerifyHistories stops, and the result's Next field says where to continue.
 //
 // The error's kind is Invalid if afterID is malformed, and Unavailable once ctx is done. No error message contains a record's ID.
 func (l Log) VerifyHistories(ctx context.Context, afterID registry.ID, shouldContinue func() bool) (wire.HistoryCheck, error) {
@@ -115,7 +115,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 }
 
 // loadTrust builds c.trust from the published checkpoint's key, without a witness quorum, and verifies the policy's history. It
-// adds the root zone's keys for other countries and for successor operators.
+// also adds to c.trust the keys that the root zone lists for other countries and for successor operators.
 func (c *historyChecker) loadTrust(ctx context.Context) error {
 	c.published = c.log.CurrentPublication()
 	if c.published == nil {
@@ -217,8 +217,8 @@ func (c *historyChecker) verifyRecord(ctx context.Context, rec *record) error {
 	return nil
 }
 
-// loadProvider verifies and caches a provider's history, which holds the keys that signed its statements. It ignores a failure,
-// which is reported when the scan reaches the provider's own record.
+// loadProvider verifies and caches a provider's history, which holds the keys that signed the provider's statements. A failure is
+// ignored here. It is reported when the scan reaches the provider's own record.
 func (c *historyChecker) loadProvider(ctx context.Context, id registry.ID) {
 	key := merkle.RecordKey(string(id))
 	if _, tried := c.known[key]; tried {

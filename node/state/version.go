@@ -27,8 +27,8 @@ const (
 	versionWithFederation = 6
 
 	// versionWithGrants adds two things to an organisation's record: a bound (max) on each declared use of data, and localhost
-	// addresses in test countries. It also changes two rules: undone operations do not count against quotas, and a provider's
-	// statement is imported with an arriving passport even if the signing key has been retired.
+	// addresses in test countries. It also changes two rules. First, undone operations do not count against quotas. Second, a
+	// provider's statement is imported with an arriving passport even if the signing key has been retired.
 	versionWithGrants = 7
 
 	// versionWithSignatures makes every node reject a committed command whose signature does not verify.
@@ -97,8 +97,8 @@ var commands = []commandSpec{
 		apply: (*applier).applySuccession, replay: asSigned(registry.ParseSignedPolicy)},
 }
 
-// addition is a field or value that signed objects may contain only from a certain cluster version on. An older release cannot
-// parse such an object, and would stop if it were committed.
+// addition is a field or value that signed objects may contain only from a certain cluster version on. A node with an older
+// release cannot parse such an object, and would stop if the object were committed.
 type addition struct {
 	clusterVersion uint32
 	name           string // for error messages, such as "record.uses[].max"
@@ -127,10 +127,11 @@ func inRecord(has func(*registry.Record) bool) func(any) bool {
 	}
 }
 
-// checkAdditions rejects an object that contains an addition above the given cluster version. The error's kind is Invalid.
+// checkAdditions rejects an object that contains an addition from a cluster version above the given one. The error's kind is
+// Invalid.
 //
-// Only the leader calls it. ApplyBatch does not need to: a committed object has passed this check, and a node that
-// cannot parse the object stops.
+// Only the leader calls checkAdditions. ApplyBatch does not need the check, because a committed object has already passed it. If
+// a node still cannot parse the object, the node stops.
 func checkAdditions(all []addition, object any, clusterVersion uint32) error {
 	for _, a := range all {
 		if a.clusterVersion > clusterVersion && a.in(object) {
@@ -141,7 +142,7 @@ func checkAdditions(all []addition, object any, clusterVersion uint32) error {
 }
 
 // clusterVersionTooLow returns the error for a feature that needs a higher cluster version than the state has. The error's kind
-// is Invalid, as it would be from a release without the feature.
+// is Invalid, because a release without the feature would return that kind too.
 func clusterVersionTooLow(what string, needed, clusterVersion uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at cluster version %d and the feature needs version %d: "+

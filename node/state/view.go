@@ -94,8 +94,8 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 	}
 
 	// Skip the reads below if no use can be accredited. Only an active organisation has accredited uses, and they are a subset of
-	// the uses that its current version declares. A version without uses allows the skip only if it is the current one, because
-	// an older version says nothing about the current uses.
+	// the uses that its current version declares. The reads can therefore also be skipped if the requested version is the current
+	// one and declares no uses. An older version says nothing about the current uses.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
@@ -262,8 +262,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.ChangeSt
 }
 
 // carrierOf returns the operation that contains the record's content as of the given operation. That is usually the given
-// operation itself. For a deactivation, which contains no record, it is the previous operation. The previous operation always
-// contains a record, because only an active record can be deactivated.
+// operation itself. A deactivation contains no record, so carrierOf then returns the previous operation. The previous operation
+// always contains a record, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil

@@ -12,8 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxOverlay is how many bytes of read and written rows ApplyBatch buffers before it commits to Pebble. ApplyBatch commits only
-// between Raft entries, so that each commit has its own applied index. One large entry can therefore exceed the limit.
+// maxOverlay is the limit in bytes for the rows that ApplyBatch buffers before it commits to Pebble. Both read and written rows
+// count. ApplyBatch commits only between Raft entries, so that each commit has its own applied index. One large entry can
+// therefore exceed the limit.
 const maxOverlay = 8 << 20
 
 // writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the buffered
@@ -222,8 +223,8 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	return keys, pebbledisk.WrapFileError(it.Error())
 }
 
-// commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the
-// batch durable, and until then the Raft log has its entries.
+// commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the batch durable. Until
+// then, the Raft log holds the entries that produced the batch.
 func (w *writer) commit(db *pebble.DB) error {
 	w.applied.Chain = w.chain
 	w.applied.Content = w.content.bytes()

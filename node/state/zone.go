@@ -10,8 +10,8 @@ import (
 )
 
 // This file records which versions of the root zone the registry has followed. The root zone is the signed list of all countries'
-// registries. Each version becomes an entry of the registry's public log, where clients can verify it. Here, to log a version
-// means to append that entry.
+// registries. Each version becomes an entry of the registry's public log, where clients can verify it. In this file, "to log a
+// version" means to append that entry.
 
 // zoneRow is one logged version of the root zone.
 type zoneRow struct {
@@ -22,9 +22,8 @@ type zoneRow struct {
 	After    [32]byte // hash chain including this entry
 }
 
-// ZoneProposal returns a proposal to log a version of the root zone, which the leader must have verified.
-// The error's kind is Conflict if the version is not above the last logged one, and Invalid if the cluster version
-// is too low.
+// ZoneProposal returns a proposal to log a version of the root zone. The leader must have verified that version. The error's kind
+// is Conflict if the zone's version is not above the last logged one, and Invalid if the cluster version is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	if clusterVersion := s.ClusterVersion(); clusterVersion < versionWithZone {
 		return Proposal{}, clusterVersionTooLow("a version of the root zone", versionWithZone, clusterVersion)

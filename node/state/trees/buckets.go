@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file loads the Merkle map at startup. Only the top of the map is kept in memory. It is rebuilt from the stored
-// hashes of the subtrees below it, which are called buckets.
+// This file loads the Merkle map at startup. Only the top of the map is kept in memory. The subtrees below the top are called
+// buckets, and the top is rebuilt from their stored hashes.
 
 // bucket is the name and the root hash of a small subtree at the bottom of the Merkle map.
 type bucket struct {

@@ -7,8 +7,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// Load reads buckets in one goroutine and hashes them in another. The map has more buckets than the channel between them can
-// hold, so an error in either goroutine must stop the other one too.
+// Load reads buckets in one goroutine and hashes them in another. An error in either goroutine must stop the other one too. This
+// map has more buckets than the channel between the goroutines can hold, so the other goroutine would otherwise block.
 func TestLoadingLargeMapDetectsDamagedBuckets(t *testing.T) {
 	db := newFilledDB(t, 150*bucketBatchSize)
 	if _, err := Load(db); err != nil {

@@ -11,8 +11,8 @@ import (
 )
 
 // Check verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from the map's rows, and compares
-// both with what is stored. If the log ends in a seal, the map must also have the root that the seal records. Last, Check
-// verifies the links, which are intermediate hashes stored to speed up proofs.
+// both with what is stored. If the log ends in a seal, the map's root must also match the root in that seal. Last, Check verifies
+// the links, which are intermediate hashes stored to speed up proofs.
 //
 // The readLeaves function must return at least one leaf, beginning at the given position. The contents of r must not change
 // during the call.

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// This file builds proofs from the Merkle map, which holds each subject's opening: its number of log leaves and a hash chain over
-// them. A strand's leaves are its provider's acceptances and withdrawals.
+// This file builds proofs from the Merkle map. For each subject, the map holds an opening: the number of the subject's log
+// leaves, and a hash chain over those leaves. A strand's leaves are its provider's acceptances and withdrawals.
 
 // ProveSubject returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the
 // result of [Trees.PublishedMap].
@@ -53,11 +53,11 @@ func (t Trees) PublishedMap(r pebble.Reader, unpublishedLeaves []merkle.Leaf) (m
 	return t.Map.Update(t.PublishedSize, changes, rows, nil)
 }
 
-// linkSize is the size of a link. A link is a row with two parts: a strand's hash chain over its earlier leaves, and its next
-// leaf.
+// linkSize is the size of a link. A link is a row with two parts: one leaf of a strand, and the hash chain over the strand's
+// earlier leaves. The chain comes first.
 //
 // A proof of a strand's last statement needs the chain over all earlier statements. Without links, each proof would have to read
-// them all, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
+// all those statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
 const linkSize = 32 + merkle.LeafSize
 
 func linkKey(subject merkle.Key, before uint64) []byte {

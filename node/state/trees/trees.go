@@ -18,13 +18,13 @@ type Trees struct {
 	Map merkle.Map // the map over all leaves of Log
 
 	// PublishedSize is the log size of the last published checkpoint, or 0 if there is none. Proofs use the map as of that
-	// checkpoint, so each map row keeps both the subject's opening at that size and its newest opening.
+	// checkpoint. Each map row therefore keeps two openings of its subject: the one at PublishedSize, and the newest one.
 	PublishedSize int64
 }
 
-// local is the first byte of every key in this package, and of the state's other node-local keys. Only in this package's keys is
-// the second byte a capital letter. Releases that predate the Merkle log leave all node-local rows out of the state hash, so they
-// can still run on a state that has this package's rows.
+// local is the first byte of every key in this package, and of the state's other node-local keys. The second byte tells them
+// apart: it is a capital letter only in this package's keys. Releases that predate the Merkle log leave all node-local rows out
+// of the state hash, so those releases can still run on a state that has this package's rows.
 const local = 'l'
 
 // The second byte of a key identifies the kind of row.
@@ -86,8 +86,8 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// Append returns t extended by leaves, and adds the changed rows to b. The reader r must contain the rows of t, so commit each
-// call's batch before the next call. A seal among the leaves extends the log, but does not change the map.
+// Append returns t with the given leaves appended, and adds the changed rows to b. The reader r must contain the rows of t, so
+// commit each call's batch before the next call. A seal among the leaves extends the log, but does not change the map.
 func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
@@ -97,7 +97,7 @@ func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (T
 }
 
 // AppendAndSeal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given
-// time in Unix milliseconds, and the given timeline number, which changes with each restore.
+// time (in Unix milliseconds) and the given timeline number. That number changes with each restore.
 func (t Trees) AppendAndSeal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timelineNumber uint64, unixMillis int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
