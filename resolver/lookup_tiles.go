@@ -38,8 +38,8 @@ func (l *lookup) sharedTiles(ctx context.Context, of proof.Checkpoint, size int6
 	return tiles, nil
 }
 
-// tileSet implements merkle.Tiles. Reading a missing tile adds a blank one, so a dry run collects the tiles that it needs. The
-// keys have Width 0.
+// tileSet implements merkle.Tiles. Reading a missing tile adds a blank one to the set. After a dry run of a proof, the set
+// therefore lists the tiles that the proof needs. The map's keys have Width 0.
 type tileSet map[merkle.Tile][]byte
 
 func (s tileSet) Tile(name merkle.Tile) ([]byte, error) {

@@ -10,8 +10,8 @@ import (
 
 // A restore can lose both a passport's move abroad and its return. The other countries then point to a history that lacks the
 // stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change, by signing the record
-// again. Even the repaired history does not continue the hash chain that was proved abroad. The resolver therefore checks the
-// repaired history against the repair.Mark that was stored while the passport was abroad (marks.go).
+// again. But the repaired history still does not continue the hash chain that was proved abroad. The resolver therefore checks
+// the repaired history against the repair.Mark that was stored while the passport was abroad (marks.go).
 
 // checkMoves checks that the answer's history extends the source registries' histories. If a restore has lost both a move abroad
 // and the return, it checks instead that the holder has signed the record again.

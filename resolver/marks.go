@@ -13,9 +13,10 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file rejects a record if a restore has lost a proved change to it, until the right party has signed the change again.
-// Package repair implements the rule. The rule needs a summary of the record, called its mark, which is stored in Counts next to
-// the record's count. The mark is a separate value, because earlier releases reject a count value with extra bytes.
+// After a restore has lost a proved change to a record, the code in this file rejects the record until the right party has signed
+// the change again. Package repair implements the rule. The rule needs a summary of the record, called its mark, which is stored
+// in Counts next to the record's count. The mark is a separate value, because earlier releases reject a count value with extra
+// bytes.
 //
 // A mark is written before its count, so a crash cannot leave a count without a mark.
 
@@ -86,8 +87,8 @@ func (s countryStore) needs(record *proof.Subject, known rollback.HighWaterMark)
 	return rollback.OutstandingRepairs(record, marks, abroad), nil
 }
 
-// markAtHome returns the passport's mark from the country in which the passport was last proved to be. If that country is
-// s.country, it returns the zero mark.
+// markAtHome returns the mark that is stored for the passport's last proved country. If that country is s.country, markAtHome
+// returns the zero mark.
 func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ error) {
 	if record.History() == nil {
 		return none, nil
@@ -107,8 +108,8 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	return abroad, nil
 }
 
-// marks returns the record's stored repair.Mark, if any. If the stored entry count, "known", is newer than that mark, the result
-// also includes a mark derived from the count.
+// marks returns the record's stored repair.Mark, if any. The parameter "known" is the stored entry count. If the count is newer
+// than the stored mark, the result also includes a mark derived from the count.
 func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)

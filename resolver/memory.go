@@ -9,8 +9,8 @@ import (
 )
 
 // Memory is an in-memory Cache. A passport with one strand takes about 950 bytes, of which 150 remain after its answer is
-// evicted. A passport that has ever changed takes another 135 bytes, which are never evicted. The garbage collector's headroom
-// can double these figures, unless GOMEMLIMIT limits that headroom.
+// evicted. A passport that has ever changed takes another 135 bytes, which are never evicted. Unless GOMEMLIMIT is set, the
+// garbage collector's headroom can double these figures.
 type Memory struct {
 	seed maphash.Seed
 

@@ -160,8 +160,8 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	}
 }
 
-// A provider changes its record often, and any lookup of one of its customers can reveal the change. That must not evict the
-// other customers' passports.
+// A provider changes its record often, and a lookup of any of its customers can reveal the change. Discovering the change must
+// not evict the other customers' passports.
 func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)
@@ -204,8 +204,8 @@ func TestPassportUpdateIsCachedIfProviderFetchFails(t *testing.T) {
 	f.wantEndpoint(endpoint)
 }
 
-// The provider's proof has a later checkpoint than the passport's. The node fails while the resolver fetches the hashes that
-// connect the two. Alice's update (seq 1) must still be cached.
+// The provider's proof has a later checkpoint than the passport's proof. The node fails while the resolver fetches the hashes
+// that connect the two checkpoints. Alice's update (seq 1) must still be cached.
 func TestPassportUpdateIsCachedIfConsistencyFetchFails(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)

@@ -16,16 +16,16 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-// This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a
-// lookup verifies a prefetched bundle like any other. A lookup waits for its bundle while the node is sending. If the
-// node stalls or the request fails, the lookup fetches its bundle with a request of its own.
+// This file prefetches the bundles (proofs) of the records in a Batch, many in one request. It verifies nothing: a lookup
+// verifies a prefetched bundle like any other. A lookup waits for its bundle while the node is sending. If the node stalls or the
+// request fails, the lookup fetches its bundle with a request of its own.
 //
-// It works like read-ahead in a file system. The identifiers of each country form a queue. A lookup that misses the
-// cache starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched
-// bundle costs credit. So groups start small, and grow only while the caller really consumes them.
+// Prefetching works like read-ahead in a file system. The identifiers of each country form a queue. A lookup that misses the
+// cache starts the request for the next run of identifiers, called a group. Each miss earns credit, and each prefetched bundle
+// costs credit. Credit limits a group's size, so groups start small and grow only while the caller uses the bundles.
 //
-// While lookups have to wait, several groups are in flight. On a slow link they are fewer and smaller (transport.BulkRequestSizer),
-// so that each arrives long before Options.Timeout.
+// While lookups have to wait, several groups are in flight. On a slow link, transport.BulkRequestSizer makes the groups fewer and
+// smaller, so that each arrives long before Options.Timeout.
 
 const (
 	// groupsKept is how many groups a batch keeps per country: the next group, the current one, and the previous one. Slow
@@ -258,7 +258,7 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 }
 
 // makeRoom reserves memory for one more group. If the lookups have advanced past the queue's two oldest groups, the new group
-// replaces the oldest. If they have not, the new group counts against the country's limit, which all batches share.
+// replaces the oldest. Otherwise the new group counts against the country's limit on groups. All batches share that limit.
 func (r *prefetcher) makeRoom(at position) bool {
 	q := at.queue
 	if len(q.groups) >= groupsKept && q.groups[1].to <= at.index {
@@ -357,8 +357,8 @@ func (r *prefetcher) close() {
 	r.running.Wait()
 }
 
-// takePrefetched returns the bundle that was prefetched for this lookup. It returns nil if the bundle is not what the lookup's
-// node would return for q, and on every call after the first.
+// takePrefetched returns the bundle that was prefetched for this lookup. It returns nil if the lookup's node would return a
+// different bundle for q. Every call after the first also returns nil.
 func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.prefetch
 	l.prefetch = prefetched{}

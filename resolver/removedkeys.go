@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file keeps a restore from bringing back an accreditation key that a proved policy has removed.
+// This file ensures that a removed accreditation key stays removed after a restore.
 //
-// A country's policy lists the accreditation keys, which sign the status of organisations (active, suspended and so on).
-// Suppose that a key is stolen, a new policy removes it, and the registry is then restored from an older backup. The restored
-// log lacks the new policy, so it would accept the thief's statuses. The resolver therefore remembers removed keys, and
-// refuses the statuses that they sign after their removal.
+// A country's policy lists the accreditation keys, which sign the status of organisations (active, suspended and so on). Suppose
+// that a key is stolen, a new policy removes it, and the registry is then restored from an older backup. The restored log lacks
+// the new policy, so the registry would accept the thief's statuses. The resolver therefore remembers the keys that a proved
+// policy has removed, and rejects any status that such a key signs after its removal.
 
 // removals lists the accreditation keys that have been removed from a country's policy, according to the longest proved policy
 // history. It is stored in Logs once at least one key has been removed.

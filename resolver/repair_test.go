@@ -231,8 +231,8 @@ func TestOnlyOriginalAuthorCanRepairLostChange(t *testing.T) {
 	}
 }
 
-// Each case receives a "lose" function, which restores the registry to its state at the start of the case. The last step must
-// repair the record.
+// Each case receives a function named "lose". Calling it returns the registry to the state in which the case started. The case's
+// last step must repair the record.
 func TestChangeLostInRestoreCanBeRepaired(t *testing.T) {
 	t.Parallel()
 	for name, story := range map[string]func(d *repairFixture, lose func()){

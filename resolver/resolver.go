@@ -15,12 +15,12 @@ import (
 
 // Options are the settings of a Resolver. The zero value of each field means its default.
 type Options struct {
-	// Cache stores answers. It also stores checkpoints and counts (the number of log entries proved for each record), which
-	// reveal a fork or a rollback of a log. Default: NewMemory(DefaultAnswers), which is lost on restart.
+	// Cache stores answers. It also stores checkpoints and the number of log entries proved for each record. The resolver uses
+	// both to detect a fork or a rollback of a log. The default is NewMemory(DefaultAnswers), whose contents are lost on restart.
 	Cache Cache
 
 	// ExclusiveCache promises that no other Resolver or process writes to Cache. The resolver then compares each new checkpoint
-	// with the stored one only once, instead of on every lookup. It is implied if Cache is nil.
+	// with the stored one only once, instead of on every lookup. A nil Cache implies ExclusiveCache.
 	ExclusiveCache bool
 
 	// MaxAge is the maximum age of a result, measured from its seal: the timestamp that the registry has signed into its log. The
@@ -34,13 +34,13 @@ type Options struct {
 
 	// Follow lists the countries whose logs the resolver polls every 2 s, until Close. A cached answer from such a country is
 	// dropped as soon as the log shows a change to anything that the answer depends on. Without such a change, the answer is used
-	// for up to a day, and its Proof names the newest checkpoint whose leaves are all verified. If the log cannot show whether an
-	// answer is current, Refresh applies as usual. Each country takes up to 110 MB of memory. See Resolver.FollowLag and
+	// for up to a day. Its Proof then names the newest checkpoint whose leaves are all verified. If the log cannot show whether
+	// an answer is current, Refresh applies as usual. Each country takes up to 110 MB of memory. See Resolver.FollowLag and
 	// Resolver.Changes.
 	Follow []registry.Country
 
-	// FollowListed, if not nil, is used instead of Follow, for a list that can change, such as the countries in the root zone. It
-	// is called every 2 s, or more often while the list is empty.
+	// FollowListed replaces Follow if it is not nil. Use it for a list that can change, such as the countries in the root zone.
+	// The resolver calls it every 2 s, or more often while the list is empty.
 	FollowListed func() []registry.Country
 
 	// MaxStale is the maximum age of a result during an outage, that is, while requests to its country fail with
@@ -48,18 +48,18 @@ type Options struct {
 	// LongestStale.
 	MaxStale time.Duration
 
-	// Backoff enables a circuit breaker, for use in servers. After a failed lookup, the same error is returned without a new
-	// request, for 1 s at first and for up to 20 s if the failure persists.
+	// Backoff enables a circuit breaker, for use in servers. After a lookup fails, the resolver returns the same error without
+	// sending a new request. This backoff lasts 1 s at first, and grows to 20 s if the failure persists.
 	//
 	// After three records in a row are unreachable, the backoff applies to the whole country. The country's cached answers are
 	// then returned at once, marked as stale, while a background fetch probes the country. Callers without a cached answer wait
 	// for that probe. If the breaker has recently rejected a fetch, the outage probably continues. In that case, a lookup outside
-	// a Batch waits only 1.25 s for a probe that gets no response.
+	// a Batch gives up after 1.25 s if the probe gets no response.
 	Backoff bool
 
-	// OnFetch is called after each fetch from a country. The failure argument is nil if the answer was proved. For a followed
-	// log, OnFetch is called only for failed reads of the log and for the first success after them. It must not block. It may be
-	// nil.
+	// OnFetch, if not nil, is called after each fetch from a country. The failure argument is nil if the answer was proved. For a
+	// followed log, OnFetch is called only for failed reads of the log and for the first success after them. OnFetch must not
+	// block.
 	OnFetch func(country registry.Country, failure *Error)
 
 	// Timeout limits the time that one Resolve spends on one node, across all requests. Default: 10 s. After 2 s the
@@ -68,13 +68,13 @@ type Options struct {
 
 	// Silence is an idle timeout: how long a node may send nothing while a request waits. Data for any request to that node
 	// resets the timer. With Silence set, Timeout can be generous: a node that is down fails early, but a distant node or a slow
-	// link does not. For a node that is slow or has timed out, the idle timeout grows up to fivefold, but not beyond 10 s. A
-	// request that asks the node to wait gets 10 s more. By default, only Timeout applies.
+	// link does not. For a node that is slow or has timed out, the idle timeout grows up to fivefold, but not beyond 10 s. If a
+	// request asks the node to wait, its idle timeout is 10 s longer. By default, only Timeout applies.
 	Silence time.Duration
 
-	// Transport sends the requests to nodes and witnesses. The default has the settings of client.NewTransport, and
-	// opens several connections to a distant node under load. A custom transport is used unchanged. With HTTP/2 it has
-	// a single connection, which has low throughput on a link with packet loss.
+	// Transport sends the requests to nodes and witnesses. The default has the settings of client.NewTransport, and under load it
+	// opens several connections to a distant node. A custom transport is used unchanged. With HTTP/2, a custom transport
+	// therefore has a single connection, which is slow on a link with packet loss.
 	Transport http.RoundTripper
 
 	// Now is the clock. Only its wall time is used, so results also age while the machine is suspended. Default: time.Now.

@@ -116,8 +116,8 @@ func TestLookupSucceedsIfRestoreLosesPolicy(t *testing.T) {
 	})
 }
 
-// A lookup can withhold a strand, but Resolver.Bundle cannot, because it returns the raw proof. If the resolver has seen a
-// withdrawal, Resolver.Bundle therefore fails for as long as the proof still shows the acceptance.
+// A lookup can withhold a strand, but Resolver.Bundle cannot, because it returns the raw proof. If the resolver has seen the
+// provider withdraw its acceptance, Resolver.Bundle therefore fails while the proof still shows that acceptance.
 func TestBundleIsRefusedIfRestoreLosesWithdrawal(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.options.Backoff = true

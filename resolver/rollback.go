@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file detects rollbacks. A subject is a key of the registry's Merkle map: a record, a strand (a passport's pointer to a
-// vault), the country's policy, or the version of the root zone that the country follows. The resolver stores the highest number
-// of log entries that was proved for each subject, and rejects a proof of fewer.
+// This file detects rollbacks. A subject is a key of the registry's Merkle map. It stands for a record, a strand (a passport's
+// pointer to a vault), the country's policy, or the country's version of the root zone. For each subject, the resolver stores the
+// highest proved number of log entries, and rejects a proof that shows fewer entries.
 //
 // A registry that is restored from a backup starts a new log with a higher timeline number, and may have lost its latest changes.
 // Counts carry over to the new log, so such a loss is detected too. If the loss is in a record, marks.go decides when the record
@@ -36,7 +36,8 @@ func (s countryStore) entries(k merkle.Key) (uint64, error) {
 }
 
 // subject returns what was proved earlier about the subject with key k, so that proof.Verify can reject a rollback. The
-// checkpoint is that of the proof being verified. Counts from before a restore are checked by collectCounts instead.
+// checkpoint argument comes from the proof that is being verified. Counts from before a restore are checked by collectCounts
+// instead.
 func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
 	c, err := l.count(k)

@@ -32,11 +32,11 @@ const (
 )
 
 // search returns the country in which a passport lives. For a passport in transit, it returns the country that the passport left
-// last. It looks up the identifier's hash, first in the hinted country and the identifier's country, and then in all others. It
-// uses cached answers that are younger than ttl.
+// last. The search looks up the identifier's hash, first in the hinted country and the identifier's country, and then in all
+// others. It uses cached answers that are younger than ttl.
 //
 // The parameter "refusal" is the error that the caller got for exMember. That error is returned if exMember is only suspended and
-// has not left the federation, or if all other countries prove that they do not have the passport.
+// has not left the federation. It is also returned if all other countries prove that they do not have the passport.
 func (r *Resolver) search(ctx context.Context, id registry.ID, exMember registry.Country, refusal error, q Query,
 	ttl time.Duration) (registry.Country, error) {
 	others := remaining(r.trust, exMember)
@@ -113,8 +113,8 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 }
 
 // ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move out of
-// s.exMember, and has at least s.provedEntries entries from the stay in s.exMember. An answer without a history is ignored: any
-// country could claim that it has erased the passport, or has deleted the passport's history after a move.
+// s.exMember, and has at least s.provedEntries entries from the stay in s.exMember. An answer without a history is ignored,
+// because any country could falsely claim an erasure, or claim to have deleted the history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
@@ -160,7 +160,8 @@ func (a *answer) supersedes(other *answer) bool {
 }
 
 // failureOf converts one country's failure to the search's error. The kind stays Unverifiable only if the country has proved that
-// its log has entries for the passport. Otherwise the country may be unrelated to the passport, and the kind is Unreachable.
+// its log has entries for the passport. Without that proof, the country may be unrelated to the passport, so the kind is
+// Unreachable.
 func (s *search) failureOf(country registry.Country, e *Error) error {
 	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s, "+
 		"but the lookup there failed: %v",

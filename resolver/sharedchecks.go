@@ -68,8 +68,8 @@ type success[T any] struct {
 	stamp  Stamp // the versions of the Cache values that the check has read
 }
 
-// run returns the cached result if it is still valid, and otherwise calls the callback. The callback must read through the given
-// cache, so that its reads are recorded. Errors are not cached.
+// run returns the cached result if it is still valid, and otherwise calls do(). That function must read through the given cache,
+// so that its reads are recorded. Errors are not cached.
 func (c *memo[T]) run(cache *countryStore, do func() (T, error)) (_ T, err error) {
 	if p := c.last.Load(); p != nil && cache.of.unchanged(&p.stamp) {
 		return p.result, nil

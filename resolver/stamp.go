@@ -15,8 +15,8 @@ import (
 // a result, with their versions. The result is current if no slot has changed, its TTL has not expired, and the trusted keys are
 // the same.
 
-// Stamp records the dependencies of a cached result, like an ETag. A server can keep its rendering of the result for as long
-// as Resolver.Current reports true. A Stamp does not detect writes of other processes to the Cache. The zero Stamp is never
+// Stamp records the dependencies of a cached result, like an ETag. A server can keep its rendering of the result for as long as
+// Resolver.Current reports true. A Stamp does not detect when another process writes to the Cache. The zero Stamp is never
 // current.
 type Stamp struct {
 	invalid   bool

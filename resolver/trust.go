@@ -53,8 +53,8 @@ func (r Registry) trustVersion() trustVersion {
 	return trustVersion{r.Signers.Sum(), r.Zone.Version}
 }
 
-// Federation is a Trust that also reports which countries have left the federation. It lets a resolver find a passport that has
-// moved through such a country. federation.Follower implements it.
+// Federation is a Trust that also reports which countries have left the federation. With that information, a resolver can find a
+// passport that has moved through such a country. federation.Follower implements this interface.
 type Federation interface {
 	Trust
 
@@ -116,9 +116,9 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 	return r, nil
 }
 
-// Demanding returns a Trust that overrides the base Trust's signers with those of a trust file, for the countries that the file
-// lists. A company can use it to require different witnesses from those in the root zone. Everything else comes from the base
-// Trust.
+// Demanding returns a Trust that combines a base Trust with a trust file. For each country that the file lists, the file's
+// signers replace those of the base Trust. Everything else comes from the base Trust. A company can use Demanding to require
+// different witnesses from those in the root zone.
 func Demanding(base Trust, requiredSigners *proof.Trust) Trust {
 	return demanding{base, requiredSigners, requiredSigners.Logs(), new(sync.Map)}
 }

@@ -27,7 +27,7 @@ type Zone struct {
 	// IsNewest is called when a node has used a key that this zone lacks, or has proved that it follows a newer zone. The
 	// parameter "key" identifies the unknown key or the newer zone, and "have" is this zone's version. IsNewest may refresh the
 	// zone. It returns true if the zone was refreshed after "key" was first seen, and the refresh found no newer zone. The node's
-	// answer is treated as Unverifiable only if the result is true. If IsNewest is nil, the zone is assumed to be the newest.
+	// answer is treated as Unverifiable only if IsNewest returns true. If IsNewest is nil, the zone is assumed to be the newest.
 	IsNewest func(ctx context.Context, node, key string, have registry.ZoneVersion) bool
 }
 
@@ -151,9 +151,9 @@ func (p *provedState) compareZones(country registry.Country, ours *Zone) error {
 	}
 }
 
-// Inspect checks a country's registry without looking up a record. It verifies the current checkpoint, compares it with the
-// witnesses' latest checkpoints, and returns its proof and the root zone version that the registry follows. It returns the same
-// errors as Resolve.
+// Inspect checks a country's registry without looking up a record. It verifies the current checkpoint, and compares that
+// checkpoint with the witnesses' latest ones. It returns the checkpoint's proof, and the root zone version that the registry
+// follows. Its errors are the same as those of Resolve.
 func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (Proof, registry.ZoneVersion, error) {
 	reg, err := r.trust.Registry(ctx, country)
 	if err != nil {

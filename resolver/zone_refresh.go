@@ -32,13 +32,12 @@ func (l *lookup) diagnoseZone(ctx context.Context, failure error) error {
 	return failure
 }
 
-// signOfNewerZone returns a string that identifies evidence of a newer root
-// zone, or "" if the failure shows none. The evidence is one of:
+// signOfNewerZone returns a string that identifies evidence of a newer root zone, or "" if the failure shows none. The evidence
+// is one of:
 //
 //   - the newer zone version that the registry has logged;
 //   - the key of a restored registry's new log;
-//   - the keys that signed a checkpoint without a quorum, if some are unknown
-//     and so may belong to new witnesses.
+//   - the signing keys of a checkpoint that lacks a quorum, if some of those keys are unknown. They may belong to new witnesses.
 func (l *lookup) signOfNewerZone(failure error) string {
 	if errors.Is(failure, Stale) && errors.Is(l.proved.compareZones(l.country, l.zone), Stale) {
 		return l.proved.zone.Load().version.Text()
@@ -106,8 +105,8 @@ func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 	return errorf(Stale, "this resolver's root zone may be out of date: %v", refusal)
 }
 
-// unknownKeyIn returns the first unknown key that has signed a checkpoint in b, or "". It checks the bundle's own checkpoint,
-// and those from the countries that the passport has left. b may be nil.
+// unknownKeyIn returns the first unknown key that has signed a checkpoint in b, or "". It checks the bundle's own checkpoint, and
+// the checkpoints of the passport's former countries. b may be nil.
 func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 	if b == nil {
 		return ""

@@ -16,10 +16,10 @@ import (
 
 // This file keeps a grant usable over time. A grant is a holder's signed consent to the use of some strands, which are folders in
 // the holder's vault. The gate is the vault's server, and issues short-lived OAuth access tokens for a grant. When the holder
-// renews the grant or moves to another vault, a new grant replaces it. The new grant is called its successor.
+// renews the grant or moves to another vault, a new grant replaces the old one. The new grant is called the successor.
 
 // Access gives access to the data of one grant. When that grant is replaced, Access switches to the successor. Access fetches
-// tokens as needed, and each time checks that the provider is still active. It is safe for concurrent use.
+// tokens as needed, and checks with each fetch that the provider is still active. An Access is safe for concurrent use.
 type Access struct {
 	company  *Company
 	renewing chan struct{} // lock, held while a caller renews the token
@@ -71,9 +71,9 @@ func (s *state) next(conn *connection) *state {
 // Grant returns the verified grant in use: the original grant, or its newest successor.
 func (a *Access) Grant() *grant.Grant { return a.state.Load().grant }
 
-// Locations returns the URLs of the grant's strands that the gate allowed when it issued the last token. Each URL ends
-// in "/". There is at least one, unless the grant contains only identity links (attestations). The URLs change when the
-// holder moves to another vault, and this Access then maps the old URLs to the new ones.
+// Locations returns the URLs of the grant's strands. It lists only the strands that the gate allowed when issuing the last token.
+// Each URL ends in "/". There is at least one URL, unless the grant contains only identity links (attestations). The URLs change
+// when the holder moves to another vault, and this Access then maps the old URLs to the new ones.
 func (a *Access) Locations() (strandURLs []string) {
 	s := a.state.Load()
 	for _, path := range s.usable {
@@ -97,8 +97,8 @@ func (a *Access) Classes(strandURL string) []string {
 // session, and end the session on that error. Without the binding, a stolen device keeps its session after the holder has removed
 // the device.
 //
-// If the Access comes from Company.SignIn, it is bound to the key that signed in, because another device may have signed the
-// grant. The removal of the sign-in key takes effect when the resolver refreshes the passport.
+// An Access from Company.SignIn is instead bound to the key with which the holder signed in, because another device may have
+// signed the grant. The removal of the sign-in key takes effect when the resolver refreshes the passport.
 func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
 
 // checkSigner enforces BindToSigner: it fails if the bound key was removed from the passport. It skips the lookup if that key
@@ -178,9 +178,10 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	return s, nil
 }
 
-// TokenSource returns the access tokens as an oauth2.TokenSource, for libraries that need one. ctx applies to all its calls. A
-// token is a bearer credential that is valid for some minutes, so send it only to Locations. Call Locations after getting the
-// token, since the URLs can change with each new token. Client does both for you.
+// TokenSource returns the access tokens as an oauth2.TokenSource, for libraries that need one. ctx applies to every call of the
+// token source. A token is a bearer credential that is valid for some minutes, so send it only to the URLs that Locations
+// returns. Call Locations after getting the token, since the URLs can change with each new token. Access.Client follows both
+// rules for you.
 func (a *Access) TokenSource(ctx context.Context) oauth2.TokenSource {
 	return tokenSource(func() (*oauth2.Token, error) {
 		s, err := a.current(ctx, nil)

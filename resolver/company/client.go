@@ -31,8 +31,9 @@ func (a *Access) Client() *http.Client {
 
 type transport struct{ *Access }
 
-// RoundTrip sends r. If the gate rejects the token, RoundTrip renews the token, switching to the grant's successor if there is
-// one, and retries once. It does not retry if the body cannot be replayed. After a 403 it retries only if the grant has changed.
+// RoundTrip sends r. If the gate rejects the token, RoundTrip renews the token and retries once. The renewal switches to the
+// grant's successor, if there is one. RoundTrip does not retry if the body cannot be replayed. After a 403 it retries only if the
+// grant has changed.
 func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	s, err := t.current(r.Context(), nil)
 	if err != nil {
@@ -75,7 +76,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // readAtFormerURL reports whether r is a read that failed because the gate has a new URL. Such a read can be retried. A write
-// cannot, since it may have been stored. After a failed read or write, the next request goes to the new URL.
+// cannot be retried, since the gate may have stored the data. After a failed read or write, the next request goes to the new URL.
 func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
 	noAnswer := err != nil && grant.ReasonOf(err) == ""
 	notFound := err == nil && answer.StatusCode == http.StatusNotFound

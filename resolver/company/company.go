@@ -32,8 +32,8 @@ type Options struct {
 	// is always allowed.
 	Transport http.RoundTripper
 
-	// OnReplaced is called when an Access has verified a successor and switches to it. Store the successor in place of
-	// the old grant, whose vault may close. The callback must not use that Access. It may be nil.
+	// OnReplaced, if not nil, is called when an Access has verified a successor and switches to it. Store the successor in place
+	// of the old grant, because the old grant's vault may close. The callback must not use that Access.
 	OnReplaced func(old, successor *grant.Grant)
 }
 
@@ -105,8 +105,8 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 	return record, err
 }
 
-// discover returns the gate that a provider's record names, and the company's session at that gate. The callback named life
-// returns how long to cache them.
+// discover returns the gate that a provider's record names, and the company's session at that gate. The parameter "life" returns
+// how long to cache the gate and the session.
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {

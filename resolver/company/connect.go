@@ -45,9 +45,9 @@ type connection struct {
 
 // connect gets an access token for the named grant, and verifies the grant.
 //
-// The parameter "stored" is the company's copy of the grant or of a predecessor. connect sends this copy to the gate, so that the
-// gate can report the grant's end even after losing its own copy. The parameter "verified" is a grant whose signature need not be
-// checked again. Both parameters may be nil.
+// The parameter "stored" is the company's copy of the grant or of a predecessor. connect sends this copy to the gate, so that a
+// gate that has lost its own copy can still report that the grant has ended. The parameter "verified" is a grant whose signature
+// need not be checked again. Both parameters may be nil.
 func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.Name,
 	stored, verified *grant.Grant) (*connection, error) {
 	var conn *connection
@@ -232,7 +232,7 @@ func (c *Company) follow(ctx context.Context, old, verified *grant.Grant) (*conn
 
 // followFrom follows the chain of successors. The caller has tried to connect to the stored grant (old), and passes the result as
 // conn and err. While err is grant.Replaced, followFrom connects to the successor that err names. A gate does not return a
-// replaced grant, so the grants in the middle of the chain cannot be verified. The final grant is checked against the stored
+// replaced grant, so the grants in the middle of the chain cannot be verified. Only the final grant is compared with the stored
 // grant.
 func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connection, err error) (*connection, error) {
 	last := old.Name
@@ -252,8 +252,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
 
-		// An inactive provider could name another customer's grant as the successor. A gate does not return a grant that has
-		// ended, so we cannot check who owns an ended successor.
+		// An inactive provider could name another customer's grant as the successor. If the successor has ended, the gate does
+		// not return it, so we cannot check who owns it.
 		viaInactive = viaInactive || replaced.Cause == errInactiveProvider
 		if viaInactive && (errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired)) {
 			return nil, grant.Errorf(grant.ProviderInactive,
@@ -266,8 +266,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 }
 
 // successor connects to the grant that a gate has reported as a replacement. It checks that this new grant allows the same access
-// as the stored grant (old). The parameter "last" identifies the grant that was replaced, which is the stored grant or one of its
-// successors.
+// as the stored grant (old). The parameter "last" identifies the new grant's direct predecessor. That predecessor is either the
+// stored grant or a later grant in the chain.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))
 	if _, badName := grant.ParseName(string(refusal.Successor)); badProvider != nil || badName != nil {

@@ -20,8 +20,8 @@ func needsNewToken(err error) bool {
 	return errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised)
 }
 
-// stateFor returns a state with a valid access token. It also returns the grant's path for the location, which must be one of the
-// Locations. See Access.current for the parameter "refused".
+// stateFor returns a state with a valid access token, and the grant's path for the given location. The location must be a URL
+// from Access.Locations. See Access.current for the parameter "refused".
 func (a *Access) stateFor(ctx context.Context, location string, refused *state) (*state, string, error) {
 	s, err := a.current(ctx, refused)
 	if err != nil {
@@ -57,8 +57,8 @@ func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault
 	return do(s.session, path)
 }
 
-// Files lists all files of the strand at one of the Locations, with names such as "2026/march.json". To read one, join
-// strandURL and name with url.JoinPath. Like a read, a listing counts as an access to the holder's data.
+// Files lists all files of a strand, with names such as "2026/march.json". strandURL must be a URL from Access.Locations. To read
+// a file, join strandURL and the file's name with url.JoinPath. Like a read, a listing counts as an access to the holder's data.
 func (a *Access) Files(ctx context.Context, strandURL string) (files []vault.Item, _ error) {
 	err := a.retrying(ctx, strandURL, func(s *vault.Session, path string) (err error) {
 		files, err = s.Files(ctx, path)
@@ -67,8 +67,8 @@ func (a *Access) Files(ctx context.Context, strandURL string) (files []vault.Ite
 	return files, err
 }
 
-// Append adds a file to the strand at one of the Locations. It returns the provider's verified receipt, which contains the file
-// name that the gate chose.
+// Append adds a file to a strand. strandURL must be a URL from Access.Locations. Append returns the provider's verified receipt,
+// which contains the file name that the gate chose.
 //
 // Append cannot replay the body, so it does not retry. After an error with the reason grant.Replaced or vault.Unauthorised,
 // nothing was stored and the Access has a new token: call Append again. After vault.Unreachable the file may have been stored.

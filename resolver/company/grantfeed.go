@@ -19,10 +19,10 @@ type News struct {
 	Receipts []Receipt    // oldest first, and verified in the same way as in Company.Receipts
 	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
 
-	// Origins links revoked grants that the company has never seen to the grants that it has stored. Suppose a holder moves to
-	// this provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it. A gate
-	// does not return revoked grants, so it sends an Origin, which names the old grant. An Origin is not signed by the holder.
-	// Trust it only if you also have the revocation's receipt, and the old vault no longer honours the old grant.
+	// Origins links unseen, revoked grants to the company's stored grants. Suppose a holder moves to this provider, replaces an
+	// old grant with a new one, and revokes the new grant before the company has fetched it. A gate does not return revoked
+	// grants, so it sends an Origin, which names the old grant. An Origin is not signed by the holder. Trust it only if you also
+	// have the revocation's receipt, and the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
 	// Next is the cursor for the next page. Store it in the same transaction as the results of processing this page.
@@ -40,13 +40,13 @@ type News struct {
 	Forged error
 }
 
-// Changes returns the page of the grant feed after a cursor. Pass "" for the first page. Call it when a vault.Notice arrives, and
-// every few minutes in case a notice was lost. It costs one request, apart from token requests, and is not recorded as an access
-// to the holder's data.
+// Changes returns the page of the grant feed after a cursor. Pass "" for the first page. Call Changes when a vault.Notice
+// arrives, and every few minutes in case a notice was lost. A call costs one request, apart from token requests, and is not
+// recorded as an access to the holder's data.
 //
-// A "granted" receipt may announce the successor of a grant whose vault is gone. To find out, call Resume with a Grant in which
-// only Name (the receipt's grant ID) and Aud (the provider) are set. grant.Grant.Succeeds then reports whether the verified grant
-// replaces a stored one.
+// A "granted" receipt may announce the successor of a grant whose vault is gone. To check for that, call Resume with a Grant in
+// which only Name (the receipt's grant ID) and Aud (the provider) are set. Then call grant.Grant.Succeeds, which reports whether
+// the verified grant replaces a stored one.
 func (c *Company) Changes(ctx context.Context, provider registry.ID, afterCursor string) (News, error) {
 	life := func(*vault.Gate) time.Duration {
 		return 24 * time.Hour // a long TTL for the gate's metadata, so that polling costs no extra requests

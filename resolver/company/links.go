@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file verifies identity links. A link is a statement in which an attestor, an accredited organisation, confirms
-// an identity of a passport's holder. A company can request links, and the holder then includes them in the grant.
+// This file verifies identity links. A link is an attestor's statement that confirms an identity of a passport's holder. An
+// attestor is an accredited organisation. A company can request links, and the holder then includes them in the grant.
 
 // VerifyLinks checks that a grant contains the requested identity links (attestations), and that each is valid now. A valid link
 // was issued for the grant's passport, and signed with a valid key of an active, accredited attestor. g must come from an Access.
-// Accept calls VerifyLinks; call it again to re-check a stored grant or its successor. Any accredited attestor passes, so check
-// each link's issuer (Iss) if you trust only some.
+// Accept already calls VerifyLinks. Call VerifyLinks yourself to re-check a stored grant or its successor. Any accredited
+// attestor passes, so check each link's issuer (Iss) if you trust only some attestors.
 //
 // The error's reason is WrongAnswer, or a reason from grant.Attestation.Verify.
 func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, asked []grant.LinkAsk) ([]*grant.Attestation, error) {
@@ -49,8 +49,8 @@ func (c *Company) accepted(ctx context.Context, conn *connection, asked []grant.
 	return a, nil
 }
 
-// Link returns the identity link of this kind, which was verified when the grant was accepted. It returns nil if that
-// kind was not requested. After Resume it always returns nil, so use VerifyLinks.
+// Link returns the identity link of the given kind, or nil if that kind was not requested. The link was verified when the grant
+// was accepted. If the Access comes from Resume, Link always returns nil, so use VerifyLinks instead.
 func (a *Access) Link(kind grant.LinkKind) *grant.Attestation {
 	if a.links == nil {
 		return nil

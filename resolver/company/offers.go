@@ -25,8 +25,8 @@ const (
 	offerAge   = 24 * time.Hour     // age at which Offers re-signs an offer
 )
 
-// Offer signs an offer that anybody can accept. validFor is its lifetime, at most grant.MaxOfferLife. Serve its Text
-// as one line at grant.PathOffers, or use Publish, which signs and serves offers.
+// Offer signs an offer that anybody can accept. validFor is the offer's lifetime, at most grant.MaxOfferLife. Serve the offer's
+// Text as one line at grant.PathOffers. Alternatively, use Publish, which signs and serves offers.
 //
 // Offer validates the offer against the company's verified record, as a wallet will. The errors are those of grant.Listing.Sign
 // and grant.Offer.Check.
@@ -42,14 +42,14 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, validFor time.Dura
 	return o, nil
 }
 
-// AcceptOffer handles a wallet's response to one of these offers. redirectQuery is the query string that the browser sent to the
-// offer's redirect URI, with the parameters provider and grant. AcceptOffer fetches the grant from its vault, verifies it, and
-// returns the accepted offer.
+// AcceptOffer handles a wallet's response to one of the given offers. redirectQuery is the query string that the browser sent to
+// the offer's redirect URI. It has the parameters "provider" and "grant". AcceptOffer fetches the grant from its vault, verifies
+// it, and returns the accepted offer.
 //
 // Do not attach the grant to the browser's session or account. Nothing proves that the grant belongs to this visitor, since an
-// attacker can make a victim open the attacker's response URL. Store the grant under its passport, Grant().Iss, and show the
-// browser no data that you read with it. A response can arrive twice, and a person can accept twice, so deduplicate rewards by
-// passport and offer.
+// attacker can make a victim open the attacker's response URL. Store the grant under its passport's identifier, which is
+// Grant().Iss. If you read data with the grant, do not show that data to the browser. A response can arrive twice, and a person
+// can accept twice, so deduplicate rewards by passport and offer.
 //
 // The error's reason is WrongAnswer, OfferEnded, or a reason from Resume. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, redirectQuery url.Values) (*Access, *grant.Offer, error) {

@@ -13,7 +13,7 @@ import (
 
 // This file reads and verifies receipts. A receipt is a provider's signed record of one event of a grant, such as an access or a
 // revocation. The receipts of each grant form a hash chain, so a missing or altered one is noticed. Receipts come from the gate,
-// the provider's vault server, which is not trusted.
+// which is the server in front of the provider's vault. The gate is not trusted.
 
 // Receipt is a receipt that its provider has signed.
 type Receipt struct {

@@ -19,11 +19,12 @@ import (
 )
 
 // This file reads structured records from a holder's vault. A shape is a standard format of records, such as "purchase". The
-// records are JSON lines, in files whose names give the shape, the month and the source. A file may end with the signature of
-// the company that wrote it. The files are in strands, the folders of the vault that a grant covers.
+// records are JSON lines, in files whose names give the shape, the month and the source. A file may end with the signature of the
+// company that wrote it. The files are stored in strands. A strand is a folder in the vault, and a grant covers some of those
+// folders.
 
-// MaxRecordFile is the size in bytes of the largest file of records that is read or appended. A reader holds one
-// file in memory, because the signature is in its last line.
+// MaxRecordFile is the maximum size of a record file in bytes, for both reading and appending. A reader holds one whole file in
+// memory, because the signature is in the file's last line.
 const MaxRecordFile = 16 << 20
 
 // fileTimeout limits the download of one record file.

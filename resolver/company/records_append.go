@@ -16,12 +16,13 @@ import (
 // This file writes structured records to a holder's vault. A shape is a standard format of records, such as "purchase". A
 // strand is a folder of the vault that the grant covers.
 
-// AppendRecords signs records, each a JSON object, and appends them to the holder's strand for the named shape. It writes one
-// file per month, oldest first, and each file counts as one use of the grant. The grant must list the shape in Shapes.
+// AppendRecords signs the given records, and appends them to the holder's strand for the named shape. Each record must be a JSON
+// object. AppendRecords writes one file per month, oldest first, and each file counts as one use of the grant. The grant must
+// list the shape in Shapes.
 //
 // If any record is invalid or outside the grant's months, nothing is sent, and the error's reason is vault.Invalid,
 // vault.TooLarge or grant.OutsideGrant. After other errors, AppendRecords also returns the receipts of the files that were
-// stored. It is safe to retry with the same records, because Records skips duplicates of signed lines.
+// stored. It is safe to retry with the same records, because Access.Records skips duplicates of signed lines.
 func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ...[]byte) (stored []*grant.Receipt, _ error) {
 	sh, locations, err := a.locationsOf(ctx, shapeName)
 	if err != nil {

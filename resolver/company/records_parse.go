@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file parses a file of records from a holder's vault. Each line is a JSON object in a standard format, the shape. The
-// last line may be the signature of the company that wrote the file.
+// This file parses a file of records from a holder's vault. Each line is a JSON object in a standard format, which is called the
+// shape. The last line may be the signature of the company that wrote the file.
 
 // recordReader verifies and parses the files of one Records call, in month order.
 type recordReader struct {

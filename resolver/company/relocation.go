@@ -88,8 +88,8 @@ func (c *Company) atGate(ctx context.Context, provider registry.ID, life func(*v
 	}
 }
 
-// checkRelocation reports whether the gate has a new URL. Call it after a request that used s has failed. If the URL has changed,
-// the next Access.current reconnects. If ctx has expired, the check is deferred to the next request.
+// checkRelocation reports whether the gate has a new URL. Call it after a request has failed, and pass that request's state as s.
+// If the URL has changed, the next Access.current reconnects. If ctx has expired, the check is deferred to the next request.
 func (a *Access) checkRelocation(ctx context.Context, s *state) bool {
 	relocated := a.company.relocated(ctx, s.grant.Aud, s.session.Gate.Issuer)
 	s.suspect.Store(relocated || ctx.Err() != nil)

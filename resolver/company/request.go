@@ -13,12 +13,12 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Request signs a request that a person can approve in a wallet. validFor is its lifetime, at most
-// grant.MaxRequestLife. If ask.State or ask.Nonce is empty, it gets a random value. Keep the request's Text in the person's
+// Request signs a request that a person can approve in a wallet. validFor is the request's lifetime, at most
+// grant.MaxRequestLife. An empty ask.State or ask.Nonce is replaced with a random value. Keep the request's Text in the person's
 // session, and redirect the browser to the request's Link.
 //
-// Request validates the request against the company's verified record, as a wallet will. A use that is not accredited therefore
-// fails here, before any customer sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
+// Request validates the request against the company's verified record, as a wallet will. A request for an unaccredited use
+// therefore fails here, before any customer sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
 func (c *Company) Request(ctx context.Context, ask grant.Ask, validFor time.Duration) (*grant.Request, error) {
 	if validFor < time.Second || validFor > grant.MaxRequestLife {
 		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",
@@ -43,9 +43,9 @@ func (c *Company) Request(ctx context.Context, ask grant.Ask, validFor time.Dura
 // Accept fetches the grant from its vault, and verifies it. Grant().Iss is then the person's passport, and Access.Link returns
 // the requested identity attestations.
 //
-// Find the browser's session by its cookie, take the request from the session, and remove it there. Never look up the request by
-// a value in the query string. An attacker could then make a victim open the attacker's response URL, which would attach the
-// attacker's grant to the victim's account.
+// Find the browser's session by its cookie, read the request from the session, and then delete the request from the session.
+// Never look up the request by a value in the query string. If you did, an attacker could make a victim open the attacker's
+// response URL, and so attach the attacker's grant to the victim's account.
 //
 // The error's reason is Denied if the person declined. Other reasons are WrongAnswer and those of Resume and VerifyLinks. The
 // reason is grant.Replaced if the holder has already replaced the grant. The replacement cannot be tied to this request, so send
@@ -106,12 +106,12 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	return provider, name, nil
 }
 
-// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. g must have come from
-// Accept or OnReplaced.
+// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. g must have come from Accept or
+// OnReplaced.
 //
-// The error's reason is FalseSuccessor, or comes from grant.Check or package vault. It is vault.WrongGate if the gate
-// (the vault's server) does not belong to the provider, or returns an invalid grant. It is vault.Unauthorised if the
-// gate knows no such grant for this company.
+// The error's reason is FalseSuccessor, or comes from grant.Check or package vault. The reason is vault.WrongGate if the gate
+// (the vault's server) does not belong to the provider, or if the gate returns an invalid grant. The reason is vault.Unauthorised
+// if the gate knows no such grant for this company.
 func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
 	conn, err := c.follow(ctx, g, nil)
 	if err != nil {

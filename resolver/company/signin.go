@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file verifies sign-ins. A sign-in is a statement that proves to the company that the holder controls a passport (Iss). The
-// holder signs it in a wallet, in response to the company's request. If the request asked for data, the statement also names a
-// grant.
+// This file verifies sign-ins. A sign-in is a statement that proves to the company that the holder controls a passport. The
+// statement's Iss field names that passport. The holder signs the statement in a wallet, in response to the company's request. If
+// the request asked for data, the statement also names a grant.
 
 // SignIn is a verified sign-in.
 type SignIn struct {
@@ -30,15 +30,16 @@ type SignIn struct {
 }
 
 // SignIn verifies the wallet's response to a request that has Ask.SignIn set, and returns the passport that signed in. It
-// resolves the holder's and the company's records without the cache. The holder's lookup is linearizable, so a key stops working
-// as soon as the registry has acknowledged its removal. While the registry cannot publish a change to the passport, SignIn fails
-// with grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches the grant.
+// resolves the holder's and the company's records without the cache. The lookup of the holder's record is linearizable, so a key
+// stops working as soon as the registry has acknowledged the key's removal. If the passport has a change that the registry cannot
+// yet publish, SignIn fails with grant.CountryUnreachable. If the request asks for a grant, SignIn also fetches the grant.
 //
-// SignIn keeps no state, so the caller must prevent replays. Find the browser's session by its cookie, take the request from the
-// session, and remove it there. Never look up the request by a value in redirectQuery.
+// SignIn keeps no state, so the caller must prevent replays. Find the browser's session by its cookie, read the request from the
+// session, and then delete the request from the session. Never look up the request by a value in redirectQuery.
 //
 // The error's reason is Denied, WrongAnswer, grant.Expired, grant.KeyGone, grant.PassportInactive, grant.PassportMoving,
-// grant.GranteeInactive or grant.EpochChanged. It can also come from Accept, or say why a record could not be verified.
+// grant.GranteeInactive or grant.EpochChanged. The reason can also be one of Accept's, or explain why a record could not be
+// verified.
 func (c *Company) SignIn(ctx context.Context, request *grant.Request, redirectQuery url.Values) (*SignIn, error) {
 	if !request.SignIn || request.Company != c.by.ID {
 		return nil, registry.Errorf(registry.Invalid, "the request is not a sign-in request from %s: set Ask.SignIn", c.by.ID)

@@ -154,8 +154,8 @@ func TestSignInNeedsGrantIfDataIsRequested(t *testing.T) {
 	s.wantReason(grant.EpochChanged, errOf(s.signIn(s.alice.Grant, linked)))
 }
 
-// A node can prove a change only after its next checkpoint, which a witness can delay. SignIn must not accept a removed key in
-// the meantime.
+// A node can prove a change only after its next checkpoint, and a witness can delay that checkpoint. SignIn must reject a removed
+// key even before the node can prove the removal.
 func TestSignInRejectsRecentlyRemovedKey(t *testing.T) {
 	s := newScene(t)
 	s.askToSignIn(grant.Ask{})

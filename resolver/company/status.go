@@ -36,8 +36,8 @@ type Status struct {
 	Grant *grant.Grant
 }
 
-// expiryGrace is how long after its expiry an unusable grant stays Paused. The holder may have renewed the grant at a vault that
-// is unreachable for now.
+// expiryGrace is how long an unusable grant stays Paused after it has expired. The grace is needed because the holder may have
+// renewed the grant at a vault that is temporarily unreachable.
 const expiryGrace = 7 * 24 * time.Hour
 
 // Status reports whether a stored grant is Active, Paused or Ended. g must have come from Accept or OnReplaced. If Status finds a
@@ -107,8 +107,8 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 }
 
 // Voided reports whether a change to the company's own record has ended a stored grant. It returns grant.EpochChanged after a
-// sale or a merger, grant.GranteeInactive after the company's accreditation was revoked, and "" if no fresh proof shows either.
-// Voided contacts no vault. Status includes this check.
+// sale or a merger, and grant.GranteeInactive after the company's accreditation was revoked. It returns "" if no fresh proof
+// shows such a change. Voided contacts no vault. Status includes this check.
 func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 	self, err := c.findAnyStatus(ctx, c.by.ID)
 	if err != nil || g.Grantee.ID != c.by.ID {
@@ -117,9 +117,9 @@ func (c *Company) Voided(ctx context.Context, g *grant.Grant) grant.Reason {
 	return voidedBy(self, g)
 }
 
-// voidedBy implements Voided, using only the company's record. A gate's error would not prove that the grant has ended. A gate
-// returns the same error reasons in two temporary situations: the company is suspended, or the company's epoch is lower than the
-// grant's epoch after a registry restore.
+// voidedBy implements Voided, using only the company's record. A gate's error would not prove that the grant has ended, because a
+// gate also returns grant.GranteeInactive or grant.EpochChanged in two temporary situations. One is a suspension of the company.
+// The other is a registry restore that has left the company's epoch lower than the grant's epoch.
 func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	switch org := self.Organisation; {
 	case org == nil || self.Proof.Stale:
@@ -132,9 +132,9 @@ func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	return ""
 }
 
-// checkOwnKey fails if the company's record does not list its signing key. Without that key, no gate would report a successor, so
-// a renewed grant would seem to end at its original expiry. A closed company has no keys but passes the check, because its grants
-// have really ended.
+// checkOwnKey fails if the company's record does not list the company's signing key. Without that key, no gate would report a
+// successor, so a renewed grant would seem to end at its original expiry. A closed company has no keys but passes the check,
+// because its grants have really ended.
 func (c *Company) checkOwnKey(ctx context.Context) error {
 	key := c.by.Key.Public().Multikey()
 	isOwn := func(k registry.Key) bool {

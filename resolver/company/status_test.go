@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// The shared test vectors cover the decision logic of Status. These tests add what is specific to Go: contexts, and Grant values
-// without their signed text.
+// The shared test vectors cover the decision logic of Status. These tests add two things that are specific to Go: contexts, and
+// Grant values that lack their signed text.
 
 func silence(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 

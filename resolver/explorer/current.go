@@ -28,8 +28,8 @@ func (e visit) current(ctx context.Context, id registry.ID, q resolver.Query) (*
 	}
 
 	// Query.Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. The
-	// resolver may report the result as Late, for example when the cluster has no leader. Accept a late result if it includes the
-	// last change that this server has applied to the record.
+	// lookup is therefore linearizable. The resolver may then call Query.Late, for example when the cluster has no leader. Accept
+	// a late result if it includes the last change that this server has applied to the record.
 	var late atomic.Bool
 	q.Linearizable = true
 	q.Late = func(registry.Country) { late.Store(true) }

@@ -46,8 +46,8 @@ type Config struct {
 	// countries.
 	OnlyCountry func() registry.Country
 
-	// IsOutdated reports whether the result lacks a change that this server has applied to the record. It is nil on a resolver,
-	// whose API and pages share one cache.
+	// IsOutdated reports whether the result lacks a change that this server has applied to the record. A resolver server leaves
+	// this field nil, because its API and its pages share one cache.
 	IsOutdated func(registry.ID, *resolver.Result) bool
 
 	// TrustSource describes the source of Trust's keys when there is no root zone, such as "this resolver's trust file".

@@ -69,9 +69,9 @@ func (e visit) organisations(ctx context.Context, c country, name, after string)
 	return page{template: "organisations", Title: "Accredited organisations in " + countryName(c.Code), Content: found}
 }
 
-// search searches all countries. It first shows the accredited organisations whose name begins with the search text, or whose
-// domain or LEI equals that text. It then shows the exact matches that have lost their accreditation. The page also lists the
-// countries that could not be searched.
+// search looks for organisations in all countries. It first shows the accredited organisations whose name begins with the search
+// text, or whose domain or LEI equals that text. It then shows the exact matches that have lost their accreditation. The page
+// also lists the countries that could not be searched.
 func (e visit) search(ctx context.Context, name string) page {
 	// Charge one request for the whole search. Otherwise, in a large federation, one search would exhaust the visitor's rate
 	// limit.

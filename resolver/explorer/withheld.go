@@ -23,9 +23,9 @@ type withheldRecord struct {
 	Reference string    // empty if the registry could not be queried
 }
 
-// withheldPage returns the page to show instead of an organisation's record, if the registry withholds that record. The
-// registry's list of withheld records applies only to organisations that are provably suspended or revoked. This keeps a registry
-// from hiding a passport or an accredited organisation.
+// withheldPage returns the page to show instead of an organisation's record, if the registry withholds that record. The explorer
+// honours the registry's list of withheld records only for organisations that are provably suspended or revoked. A registry
+// therefore cannot hide a passport or an accredited organisation.
 func (e *Explorer) withheldPage(ctx context.Context, c country, r *resolver.Result) (_ page, withheld bool) {
 	if r.Organisation == nil || !wire.MayWithhold(r.Organisation.Status) {
 		return page{}, false

@@ -25,8 +25,8 @@ import (
 )
 
 // This file adapts package resolver to package lookup, so that a resolver serves the same reads as a node. A node reads its own
-// country's database. A resolver has no such database: it fetches each record from its country's registry, verifies the proof
-// that comes with it, and caches the result.
+// country's database, but a resolver has no such database. It fetches each record from the registry of the record's country,
+// verifies the accompanying proof, and caches the result.
 
 // APIConfig holds the settings that an API needs in addition to lookup.Config. Numeric fields that are zero use their defaults.
 type APIConfig struct {
@@ -61,7 +61,7 @@ const (
 )
 
 // API is a resolver's HTTP server. It serves the same routes as a node for DID Resolution, records, keys, bundles, batches and
-// monitoring, and adds the change feed. It is safe for concurrent use.
+// monitoring. It also serves the change feed. An API is safe for concurrent use.
 type API struct {
 	*lookup.Server
 	records *resolverRecords
@@ -223,8 +223,9 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	return v, err
 }
 
-// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and exceeds that age. If the response
-// has no metadata (bare), it also withholds the endpoints of foreign providers whose proofs are too old.
+// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and exceeds that age. The parameter
+// "bare" is true if the response has no metadata. In that case, dropOutdated also withholds the endpoints of foreign providers
+// whose proofs are too old.
 func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
 	isOutdated := func(proved resolver.Proof) bool {
 		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxStaleKeyAge
@@ -257,8 +258,8 @@ func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit adds the name and value of the responsible setting to the message of a timeout error. The parameter "began" is the
-// time at which the lookup started.
+// withLimit adds to a timeout error's message which setting caused the timeout, and that setting's value. The parameter "began"
+// is the time at which the lookup started.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {

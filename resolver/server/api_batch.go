@@ -13,11 +13,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file handles POST /v1/resolve at a resolver, which fetches each record from its country's registry. The response has one
-// NDJSON line for each identifier.
+// This file handles POST /v1/resolve at a resolver, which fetches each record from the registry of the record's country. The
+// response has one NDJSON line for each identifier.
 //
 // A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. A slow country therefore
-// does not delay the lookups in other countries. It delays only the writing of the response, whose lines are in request order.
+// does not delay the lookups in other countries. It still delays the response, because the lines are written in request order.
 const (
 	// batchFetches is the number of goroutines per batch. Every country gets at least one, even if that exceeds this number.
 	batchFetches   = 64
@@ -29,8 +29,8 @@ const (
 	flushEvery = time.Second
 )
 
-// pendingLine is one response line of a batch. It is ready when its done channel is closed. A ready line with nil text did not
-// fit in the buffer.
+// pendingLine is one response line of a batch. The line is ready when its "done" channel is closed. If the line is ready but its
+// text is nil, the text did not fit in the buffer.
 type pendingLine struct {
 	text []byte
 	done chan struct{}

@@ -91,7 +91,8 @@ const (
 // omit an organisation, though it cannot add one. An error means that the list is incomplete, for example because it exceeds
 // 1,000 entries. Even with an error, the organisations that were verified are returned.
 //
-// To build this list, the registry scans all its organisations. Its default rate limit allows it to scan 10,000 per second.
+// To build this list, the registry scans all its organisations. The default rate limit allows a scan of 10,000 organisations per
+// second.
 func (s *Server) ActiveOrganisations(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
 	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 

@@ -14,11 +14,11 @@ import (
 )
 
 // This file reports to /readyz whether the resolver's store can be read. Each readiness check retries the read that failed.
-// Lookups cannot show that the fault has ended, because a load balancer sends none to a resolver that is not ready.
+// Lookups cannot show that the fault has ended, because a load balancer sends no lookups to a resolver that is not ready.
 
-// damageAdvice tells the operator what to do if records/, the Pebble database, is corrupt. The resolver does not delete the
-// database by itself, because it is more than a cache: it also stores how many log entries the resolver has seen for each record.
-// Those counts detect a registry that later rolls a record back.
+// damageAdvice tells the operator what to do if the Pebble database in records/ is corrupt. The resolver does not delete the
+// database automatically, because the database is more than a cache. It also stores how many log entries the resolver has seen
+// for each record. With those counts, the resolver detects a registry that later rolls a record back.
 const damageAdvice = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
 	"a log that is rolled back, but forgets what it has proved of each record"
 
@@ -61,8 +61,8 @@ func (s *store) checkReadable() error {
 	return s.checkFiles()
 }
 
-// checkFiles checks that the store's files outside Pebble can be read: the last checkpoint of each registry's transparency log,
-// and the evidence against registries that have misbehaved.
+// checkFiles checks that the store's files outside Pebble can be read. Those files hold the last checkpoint of each registry's
+// transparency log, and the evidence against registries that have misbehaved.
 func (s *store) checkFiles() error {
 	f := &s.faults
 	f.mu.Lock()

@@ -102,7 +102,7 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 }
 
 // lock returns the striped lock for k. A writer holds the lock until its write is synced, because Pebble makes a write visible
-// before it is durable. Without the lock, a reader could act on a new count that a crash then loses.
+// before that write is durable. Without the lock, a reader could act on a new count, and a crash could then lose that count.
 func (s *store) lock(k resolver.Key) *sync.RWMutex {
 	return &s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
 }
@@ -204,8 +204,9 @@ func (s *store) sync() error {
 // sweepRoom is the free space that a sweep needs, because Pebble writes a tombstone for each deletion.
 const sweepRoom = 64 << 20
 
-// sweep deletes the cached responses that exceed the given age. It takes no lock: a response that is refreshed meanwhile may be
-// deleted too, and is then fetched again. The sweep also reads all other rows, so that it finds corruption before a lookup does.
+// sweep deletes the cached responses that exceed the given age. It takes no lock, so it may also delete a response that has just
+// been refreshed. The resolver then fetches that response again. The sweep also reads all other rows, so that it finds corruption
+// before a lookup does.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := vfsutil.FreeSpace(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil

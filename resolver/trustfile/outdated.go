@@ -21,7 +21,7 @@ type unknownLog struct {
 }
 
 // ObserveFetch detects that the trust file lacks a registry's current log. Use it as resolver.Options.OnFetch. Checking the
-// results of lookups is not enough: callers may get cached responses, and so never notice that the file is outdated.
+// results of lookups is not enough, because a cached result does not reveal that the file is outdated.
 func (f *File) ObserveFetch(country registry.Country, failure *resolver.Error) {
 	switch {
 	case failure == nil || failure.Kind == resolver.Absent:

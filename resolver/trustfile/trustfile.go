@@ -1,5 +1,5 @@
 // Package trustfile reloads the trust file of a server or of "dcann watch". The file changes when a registry is restored or gets
-// a new key, and that must not require a restart.
+// a new key. Such a change must not require a restart of the program.
 package trustfile
 
 import (

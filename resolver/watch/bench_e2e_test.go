@@ -76,8 +76,8 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 	return p, times
 }
 
-// shortWatches is how many times each program watches ten customers. A single watch uses too little CPU time to measure at a
-// resolution of 10 ms.
+// shortWatches is how many times each program watches ten customers. CPU time has a resolution of 10 ms, which is too coarse to
+// measure a single watch.
 const shortWatches = 10
 
 func meanCPUTime(all []*proc.Process) time.Duration {

@@ -13,16 +13,16 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file follows a country's change feed if that is cheaper than polling in rounds. It uses the feed's changes to decide which
-// rows need a lookup. The feed's guarantees are documented at resolver.Resolver.Changes.
+// This file follows a country's change feed if that is cheaper than polling in rounds. The feed's changes determine which rows
+// need a lookup. The feed's guarantees are documented at resolver.Resolver.Changes.
 
 const (
 	// followFrom is the number of rows that must depend on a country before its log is followed. The threshold grows in
 	// proportion if rounds are more than shortestRest apart.
 	followFrom = 100
 
-	// longestLag is how long a country's log may be unavailable before the country's rows are polled in rounds again. Polling
-	// reports an outage, and still works if only the log is unreadable.
+	// longestLag is how long a country's log may be unavailable before the Watch returns to polling that country's rows in
+	// rounds. If the whole country is down, polling reports the outage. If only the log is unreadable, polling still works.
 	longestLag = 15 * time.Second
 )
 
@@ -30,8 +30,8 @@ type feed struct {
 	followed []registry.Country
 	pages    chan page // nil until a country is followed
 	cursor   *resolver.Cursor
-	// asOf holds the time up to which each country's changes are known. A country has no entry while following its log fails, or
-	// while pages are pending.
+	// asOf holds the time up to which each country's changes are known. A country has no entry while its log cannot be followed,
+	// or while pages of the feed are pending.
 	asOf map[registry.Country]wire.Time
 }
 

@@ -31,8 +31,9 @@ type LookupResult struct {
 	Source any // opaque data that the caller uses to print the result
 }
 
-// priority is the urgency of a row's lookup. Each priority runs its own jobs, one at a time. The report of a removed key
-// therefore never waits for a round, or for the lookups of all customers of a changed provider.
+// priority is the urgency of a row's lookup. Jobs with the same priority run one at a time, independently of the other
+// priorities. The report of a removed key therefore never waits for a round. Nor does it wait while a changed provider's
+// customers are looked up.
 type priority int
 
 const (
@@ -150,8 +151,8 @@ func (w *Watch) finish(j *job) error {
 	return w.shared.Save(seen)
 }
 
-// outcome returns either the facts for the job's row i, or the failure that explains why there are none. For a row in an
-// untrusted country it returns both.
+// outcome returns the facts for row i of the job. If there are no facts, it returns the failure that explains why. For a row in
+// an untrusted country, it returns both facts and a failure.
 func (j *job) outcome(i int) (recorddiff.Facts, *failure) {
 	if i >= len(j.answers) { // the whole request failed, which says nothing about this record
 		return nil, &failure{outage{registry.Unavailable, cause.Of(j.err)}, j.err.Error()}

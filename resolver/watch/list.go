@@ -49,8 +49,8 @@ type row struct {
 
 const (
 	checkListEvery = 5 * time.Second
-	// keepUnlisted is how long a row is kept after it disappears from the list. The list may have been only half written when it
-	// was read.
+	// keepUnlisted is how long a row is kept after it disappears from the list. The delay is needed because the list may have
+	// been only half written when it was read.
 	keepUnlisted = 10 * time.Second
 )
 

@@ -18,9 +18,9 @@ import (
 // shortGap is the number of log entries that can be read in about the time that another request takes.
 const shortGap = 1000
 
-// Locating a record's entries costs two requests per identifier, and reveals to the registry whom the user watches. The reader
-// therefore locates entries only for a few identifiers, and only if the whole log would take long to read. The help text of
-// "dcann watch" states both limits.
+// Locating a record's entries costs two requests per identifier, and tells the registry which records the user watches. A
+// LogReader therefore locates entries only for a few identifiers, and only if the whole log would take long to read. The help
+// text of "dcann watch" states both limits.
 const (
 	maxLocated = 10
 	longLog    = 50_000
@@ -68,8 +68,8 @@ func (j LogReader) readPast(ctx context.Context, ids []registry.ID, show func(wi
 	return wire.Cursor{Epoch: about.Timeline.Epoch, Next: end}, nil
 }
 
-// locate returns an end position, and spans that cover all of the records' log entries before that position. The end is the size
-// of the published log, or 0 if the log is short enough to read whole.
+// locate returns an end position and a list of spans. The spans cover all of the records' log entries before that position. The
+// end position is the size of the published log, or 0 if the log is short enough to read whole.
 func locate(ctx context.Context, reg *client.Client, ids []registry.ID) (spans []span, end uint64, err error) {
 	signed, err := reg.Checkpoint(ctx)
 	if err != nil {

@@ -85,8 +85,8 @@ func (w *Watch) defaultState(state StateFileConfig) (own string, shared recorddi
 }
 
 // sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
-// change. These inputs still distinguish a manual check of one identifier from a nightly job that reads a pipe. The two get
-// different files, so the manual check cannot hide a change from the nightly job.
+// change. These inputs still distinguish a manual check of one identifier from a nightly job that reads a pipe. The manual check
+// therefore uses a different file, and cannot hide a change from the nightly job.
 func sharedName(state StateFileConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart

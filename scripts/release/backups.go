@@ -12,8 +12,8 @@ type backupJob struct {
 	words  string // the subcommand before "backup" or "restore", such as "gate "
 	config string
 
-	// increment is the kind of incremental backup that an extra timer makes each minute: "changes" or "journal". This value is
-	// also the name of the timer and of the backup flag. It is empty if there is no such timer.
+	// increment is the kind of incremental backup, "changes" or "journal". An extra timer makes such a backup each minute. The
+	// value is also the name of the timer and of the backup flag. It is empty if there is no such timer.
 	increment string
 }
 

@@ -65,9 +65,9 @@ func (r *release) identify(repository string) error {
 	return err
 }
 
-// libraryVersion returns the version of the npm tarball and the wheel. For an untagged commit, it is a pre-release of the version
-// in package.json. The commit's pseudo-version is unsuitable, because it may begin with v0.0.0 and so sort below every installed
-// release.
+// libraryVersion returns the version of the npm tarball and the wheel. For an untagged commit, the result is a pre-release of the
+// version in package.json. The commit's pseudo-version is unsuitable, because it may begin with v0.0.0 and so sort below every
+// installed release.
 func (r *release) libraryVersion() (string, error) {
 	if !module.IsPseudoVersion(r.version) {
 		return r.version, nil

@@ -63,8 +63,9 @@ func (r *release) importerFiles(version string, client []file) ([]file, error) {
 	return files, nil
 }
 
-// declareImporter generates the importer's TypeScript declarations next to its modules, with the client's compiler. It does not
-// generate the client's declarations, because some of those are written by hand. They come from the client's tarball.
+// declareImporter uses the client's compiler to generate the importer's TypeScript declarations. It writes them next to the
+// importer's modules. The client's declarations are taken from the client's tarball instead, because some of them are written by
+// hand.
 func (r *release) declareImporter() error {
 	types, err := filepath.Abs(filepath.Join(r.work, "types"))
 	if err != nil {

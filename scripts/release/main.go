@@ -1,5 +1,5 @@
 // Command release builds the files of a release. scripts/release.sh runs it on an export of the commit, with fixed Go settings.
-// It is a separate module, so that programs which import DCANN do not inherit its dependencies.
+// The command is a separate module, so that programs which import DCANN do not inherit the command's dependencies.
 package main
 
 import (

@@ -247,7 +247,7 @@ func TestRoffEscapesHelpText(t *testing.T) {
 }
 
 // The package must refuse to install while the shared user "dcann" owns a server's files. The package runs each server as its own
-// user, and such a server could then not start. Shell functions fake the user management commands.
+// user, so that server could not open its files and would fail to start. Shell functions fake the user management commands.
 func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
 		groupadd() { :; }

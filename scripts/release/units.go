@@ -106,8 +106,8 @@ func packaged(name, config, printed string) unit {
 	return u
 }
 
-// prepareExamples copies the example config files to dir, and generates the keys and the trust file that they refer to. None of
-// these keys is shipped.
+// prepareExamples copies the example config files to dir. It also generates the keys and the trust file that those examples refer
+// to. None of these keys is shipped.
 func (r *release) prepareExamples(program, dir string) error {
 	if err := os.CopyFS(dir, os.DirFS(r.source("scripts", "release", "examples"))); err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Package repocheck checks repository-wide rules that no single package can check: the imports between packages, package names,
-// that the documentation matches the code, and that CI runs every test. It only reads files.
+// Package repocheck checks repository-wide rules that no single package can check. It checks package names and the imports
+// between packages. It also checks that the documentation matches the code, and that CI runs every test. It only reads files.
 package repocheck
 
 import (
@@ -134,8 +134,9 @@ func readImportGraph(t *testing.T, root string) importGraph {
 	return readPackages(t, root, func(file string) bool { return !strings.HasSuffix(file, "_test.go") })
 }
 
-// readPackages parses the Go files under root that the callback selects. It does not run "go list", because Go's test cache would
-// not notice changes then. The cache tracks the files that a test opens, but not those that a child process opens.
+// readPackages parses the Go files under root. The callback selects the files to parse. readPackages does not run "go list",
+// because Go's test cache would then miss changes to those files. The cache tracks the files that a test opens, but not those
+// that a child process opens.
 func readPackages(t *testing.T, root string, wanted func(file string) bool) importGraph {
 	t.Helper()
 	h := importGraph{}

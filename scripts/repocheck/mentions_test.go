@@ -24,7 +24,7 @@ var shippedSources = []string{
 //	runbook.md#a-full-disk
 //	"A full disk" in docs/runbook.md
 //
-// Its groups are the title, the path below docs, and the anchor.
+// The capture groups are the title, the path relative to docs/, and the anchor.
 var pageMention = regexp.MustCompile(`(?:"([^"\\\n]+)\\?" in )?(?:\sdocs/|docs/|\s)((?:[a-z-]+/)*[a-z-]+\.md)\b(?:#([a-z0-9-]+))?`)
 
 // TestCodeRefersOnlyToExistingManualPages checks the references to the manual in messages, help texts, packages and comments.

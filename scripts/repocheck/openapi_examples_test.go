@@ -143,8 +143,8 @@ func TestOpenAPIExampleProofsAreValid(t *testing.T) {
 	}
 }
 
-// signedText matches a JSON string that is a JWS or an operation. If the string is a bundle's "jws" member, the first group is
-// not empty, and callers skip the match.
+// signedText matches a JSON string that is a JWS or an operation. The first capture group is non-empty if the string is a
+// bundle's "jws" member. Callers skip such a match.
 var signedText = regexp.MustCompile(`("jws":)?"(eyJ[\w-]+\.[\w-]+\.[\w-]+)(~[\w~-]*)?"`)
 
 // signedExample is a JWS that was found in an example.

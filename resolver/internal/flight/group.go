@@ -49,9 +49,9 @@ func (g *Group[T]) Len() int {
 // MaxFlightsPerName is the number of flights with the same name that a QueueingGroup runs concurrently.
 const MaxFlightsPerName = 2
 
-// QueueingGroup deduplicates work for callers that need the work to start after their call. Such callers cannot join a running
-// flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per round
-// trip.
+// QueueingGroup deduplicates work for callers that must not use work that started before their call. Such callers cannot join a
+// running flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per
+// round trip.
 type QueueingGroup[T any] struct {
 	runner *Runner
 	outage error

@@ -10,9 +10,9 @@ import (
 // LogFingerprint is a short digest of a log's content up to some size. It distinguishes the log from a branch that a rollback has
 // abandoned. It is too short to detect a deliberate fork; witnesses detect those.
 //
-// Callers store a LogFingerprint inside their cursors. It consists of the sign bit (always set), 31 bits of the log's root hash,
-// and the time of the last leaf in Unix seconds. Cursors from release 0.21.0 hold a positive number instead: the time of their
-// checkpoint's proof, in milliseconds.
+// Callers store a LogFingerprint inside their cursors. A fingerprint consists of the sign bit (always set), 31 bits of the log's
+// root hash, and the time of the last leaf in Unix seconds. A cursor from release 0.21.0 holds a positive number instead. That
+// number is the time of the checkpoint's proof, in milliseconds.
 type LogFingerprint int64
 
 func fingerprintOf(log merkle.Log, last merkle.Leaf) LogFingerprint {

@@ -44,7 +44,8 @@ func IsSealRecent(sealTime, now time.Time, maxAge time.Duration) bool {
 }
 
 // EnoughWitnessesResponded reports whether enough witnesses have responded for a resolver to trust a log. checkpoints[i] is the
-// checkpoint that witness i returned, or zero if it has none. errs[i] is the error if its request failed.
+// checkpoint that witness i returned, or zero if that witness has none. errs[i] is the error if the request to that witness
+// failed.
 //
 // One checkpoint is enough. Witnesses are not required to publish checkpoints, so it is also enough if all of them respond that
 // they have none. If the trust file requires cosignatures, a single witness that responds without a checkpoint is enough.
@@ -56,8 +57,8 @@ func EnoughWitnessesResponded(checkpoints []proof.Checkpoint, errs []error, need
 }
 
 // HaveWitnessesCaughtUp reports whether every witness that responded has a checkpoint of at least logSize leaves. This matters if
-// the witnesses responded before the node did. A witness with a smaller checkpoint may have seen another branch after it
-// responded, so its response cannot rule out a fork.
+// the witnesses responded before the node did. A witness that returned a smaller checkpoint may have seen another branch since
+// then, so its response cannot rule out a fork.
 func HaveWitnessesCaughtUp(logSize int64, checkpoints []proof.Checkpoint, errs []error) bool {
 	for i, c := range checkpoints {
 		if errs[i] == nil && c.Size < logSize {
@@ -75,8 +76,8 @@ type CurrentLog struct {
 }
 
 // Next returns the current log after a proof against the checkpoint c. It returns false if a restore has replaced the log of that
-// checkpoint. Such a proof must be rejected, or a registry could continue both the old and the new log. stillTrusted says whether
-// the trust file still lists l.Origin.
+// checkpoint. The caller must then reject the proof, so that a registry cannot continue both the old and the new log.
+// stillTrusted says whether the trust file still lists l.Origin.
 func (l CurrentLog) Next(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {

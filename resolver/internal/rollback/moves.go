@@ -9,7 +9,7 @@ import (
 
 // This file checks that a passport's histories in several countries are consistent. A stay is one period that a passport spends
 // in a country. A source registry is one that the passport has left. The source closes the passport's history, and later purges
-// it.
+// that history.
 
 // MoveHistory summarises a moved passport's history, as proved by one country.
 type MoveHistory struct {
@@ -51,7 +51,7 @@ func (a MoveHistory) ContinuityWith(source MoveHistory) Continuity {
 
 // continuesRepeated reports whether this history continues a repeated move. A move is repeated if the source registry lost the
 // move in a restore, and then closed the passport again in a later timeline. The source's new history may then have any length.
-// The history from before the restore is still valid, because it was signed in the source's earlier log.
+// The history from before the restore is still valid, because the source's earlier log has signed it.
 func (a MoveHistory) continuesRepeated(source MoveHistory) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the response was cached by an earlier release
@@ -61,8 +61,8 @@ func (a MoveHistory) continuesRepeated(source MoveHistory) bool {
 }
 
 // continuesReclosed reports whether a restored source registry has closed one of a.Transfers for a second time. That happens if
-// the backup contains the transfer but not its closing. The restored leader closes the transfer before it starts the new
-// timeline, so ClosedIn still names the old timeline.
+// the backup contains the transfer but not the entry that closed it. The restored leader closes the transfer before starting the
+// new timeline, so ClosedIn still names the old timeline.
 //
 // An operation's ID commits to all earlier operations. If a.Transfers includes source.Head, this history therefore contains
 // everything that the holder signed in the source's history.
@@ -72,15 +72,15 @@ func (a MoveHistory) continuesReclosed(source MoveHistory) bool {
 		return false
 	}
 
-	// Compare the source's closing time with the one in this history. If the source's time is later, the original closing was
-	// lost and replaced. If not, the original closing survived the restore.
+	// Both histories record when the source closed the transfer. If the source's own history has the later time, the original
+	// closing entry was lost and replaced. Otherwise the original entry survived the restore.
 	closedAgain := source.ClosedAt[source.Country] > a.ClosedAt[source.Country]
 	return closedAgain && slices.Contains(a.Transfers, source.Head)
 }
 
-// includesLaterStay is called on a source registry's history. It reports whether that history includes a stay in another country
-// that the destination's history lacks. If so, the passport has returned to the source, and the destination's history predates
-// that return. The result is false after a purge.
+// includesLaterStay is called on a source registry's history. It reports whether the source's history includes a stay abroad that
+// is missing from the destination's history. If so, the passport has returned to the source, and the destination's history
+// predates that return. The result is false after the source has purged its history.
 func (a MoveHistory) includesLaterStay(destination MoveHistory) bool {
 	for country, opening := range a.Openings {
 		if country != a.Country && opening.Count > destination.Openings[country].Count {
@@ -90,9 +90,9 @@ func (a MoveHistory) includesLaterStay(destination MoveHistory) bool {
 	return false
 }
 
-// restoredSince reports whether the registry of a.Country was restored after it closed the passport's earlier stay. The timeline
-// of that closing comes from the source registry's history. If the source has purged its history, restoredSince reports whether
-// the registry of a.Country was ever restored.
+// restoredSince reports whether the registry of a.Country was restored after the passport's earlier stay there was closed. The
+// source registry's history records the timeline in which that stay was closed. If the source has purged its history,
+// restoredSince reports whether the registry of a.Country was ever restored.
 func (a MoveHistory) restoredSince(source MoveHistory) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
@@ -121,8 +121,9 @@ func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// CountLostMoves returns how many moves this history lacks. The lost moves are the first ones in the "sources" slice. A move
-// counts as lost if a restore has lost the passport's return from the move's source registry.
+// CountLostMoves returns how many moves this history lacks. The lost moves are the first ones in the "sources" slice. A move out
+// of a source registry counts as lost if the passport was returning to an earlier country, and a restore there has lost that
+// return.
 func (a MoveHistory) CountLostMoves(sources []MoveHistory) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

@@ -90,8 +90,8 @@ func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, markAbroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {
 		needs := mark.Check(record)
-		// Once a passport has returned to this country, its lost move abroad cannot be repeated. Check the passport against the
-		// later mark from the other country instead.
+		// A restore may have lost the passport's move abroad. If the passport has since returned to this country, the holder
+		// cannot repeat that move. Check the passport against the later mark from the other country instead.
 		if !needs.IsEmpty() && mark.IsMoveSupersededBy(markAbroad) {
 			needs = markAbroad.Check(record)
 		}

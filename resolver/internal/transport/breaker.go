@@ -78,9 +78,9 @@ func (o outage) continuesAt(t time.Time) bool {
 	return o.cause != nil && t.Sub(o.until) <= MaxBackoff
 }
 
-// prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, between
-// MinBackoff and MaxBackoff. The fault may have ended just after the fetch began, so MaxBackoff is measured from the start of the
-// fetch.
+// prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, but at least
+// MinBackoff and at most MaxBackoff. MaxBackoff is measured from the start of the fetch, because the fault may have ended just
+// after the fetch began.
 func (o outage) prolonged(cause error, began, now time.Time) outage {
 	if !o.continuesAt(began) {
 		o.since = now
@@ -110,8 +110,9 @@ func (b *Breaker) IsCountryDown(configID any) bool {
 	return b.scope == configID && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether the next or running probe is likely to fail. Failure is likely under steady traffic: a probe
-// follows each pause, so the previous probe has just confirmed the outage. After an idle period, the outage may have ended.
+// expectsFailure reports whether the next or running probe is likely to fail. Failure is likely under steady traffic, because a
+// probe then follows each pause, and the previous probe has just confirmed the outage. After an idle period, the outage may have
+// ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -74,9 +74,9 @@ func (c *Country) ProbeIdleTime(configID any, nodeURLs []string) (idle time.Dura
 	return idle, true
 }
 
-// SilentProbeTimeout is how long a caller waits for a probe that is expected to fail and has received nothing. The timeout allows
-// for an outage that has just ended. In that time, a distant node can respond on a new connection, and a nearby node can respond
-// to the first duplicate request.
+// SilentProbeTimeout is how long a caller waits for a probe that is expected to fail and has received nothing. The caller waits
+// at all because the outage may have just ended. Within this timeout, a distant node can respond on a new connection, and a
+// nearby node can respond to the first duplicate request.
 const SilentProbeTimeout = shortestStall + 250*time.Millisecond
 
 // WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/internal/stall"
 )
 
-// This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a node that is only
-// slow, so the node would look dead for as long as it is slow.
+// This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a slow but working node.
+// The node would then look dead until it became fast again.
 
 // idleStretch is the maximum factor by which a request's idle timeout may exceed HedgingTransport.IdleTimeout. The stretched
 // timeout is capped at hangsAfter.

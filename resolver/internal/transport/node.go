@@ -13,8 +13,8 @@ const (
 	shortestStall = time.Second
 	longestStall  = 3 * time.Second
 
-	// waitingStall is the minimum stall time of a LongPoll request. It is longer than the usual wait for a checkpoint. It still
-	// leaves time for a hedge to finish within a server's deadline of 3 s.
+	// waitingStall is the minimum stall time of a LongPoll request. This time is longer than the usual wait for a checkpoint, but
+	// short enough for a hedge to finish within a server's deadline of 3 s.
 	waitingStall = 1500 * time.Millisecond
 )
 

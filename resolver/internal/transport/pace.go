@@ -7,7 +7,7 @@ import "time"
 // A link can be slow because it loses packets or because it has little bandwidth, and a client cannot distinguish the two. Packet
 // loss limits each connection's rate, so more connections help. But many connections overflow the queue of a low-bandwidth link.
 // Concurrent single lookups then lose packets until they miss their deadline. A slow link therefore gets only a few connections.
-// It also gets compression, which helps with both causes.
+// Its responses are also compressed, which helps against both packet loss and low bandwidth.
 
 const (
 	TargetGroupDuration = 2 * time.Second // how long one bulk request should take at most

@@ -13,13 +13,13 @@ import (
 // This file retries requests that a node's rate limit has rejected. The first attempt is always sent, so that no quota is left
 // unused. Retries of single lookups also need a token (retrybudget.go), so that they cannot multiply the load.
 
-// limitMemory is how long a node still counts as rate-limited after its Retry-After period ends. It is also how long a node
-// counts as up after a successful response.
+// limitMemory is how long a node still counts as rate-limited after its Retry-After period ends. After a successful response, a
+// node counts as reachable for the same length of time.
 const limitMemory = 3 * time.Second
 
-// RateLimitRetrier is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits for that time and
-// for the country's retry budget, and then retries. It returns the 429 if all callers have given up, or if the wait would exceed
-// the request's deadline.
+// RateLimitRetrier is an http.RoundTripper for requests without a body. After a 429 with Retry-After, it waits until that period
+// has passed and the country's retry budget has a token. It then retries. It returns the 429 if all callers have given up, or if
+// the wait would exceed the request's deadline.
 type RateLimitRetrier struct {
 	Node *Node
 	Next http.RoundTripper // sends to Node
@@ -116,9 +116,9 @@ func (c *Country) leastLimited(urls []string, preferred int) int {
 	return best
 }
 
-// AwaitFailover reports whether a fetch may move on from its first node, and make another attempt at this node. If both nodes are
-// rate-limited, the attempt counts as a retry. AwaitFailover then waits for this node's Retry-After period and for a retry token.
-// Only the deadline of ctx limits that wait.
+// AwaitFailover reports whether a fetch may fail over from firstNode to n. If both nodes are rate-limited, the attempt at n
+// counts as a retry. AwaitFailover then waits for n's Retry-After period and for a retry token. Only the deadline of ctx limits
+// that wait.
 func (n *Node) AwaitFailover(ctx context.Context, firstNode *Node) bool {
 	if !hasRetryBudget(ctx) || !firstNode.IsRateLimited() || !n.IsRateLimited() {
 		return true

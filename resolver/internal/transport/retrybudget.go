@@ -25,8 +25,8 @@ const (
 type retryBudgetKey struct{}
 
 // WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps arriving
-// regardless of how slowly the registry responds. A batch has few requests in flight, so it needs no budget. The same is true of
-// work that several lookups share.
+// regardless of how slowly the registry responds. Batches and work that several lookups share need no budget, because they have
+// few requests in flight.
 func WithRetryBudget(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retryBudgetKey{}, true)
 }
@@ -35,8 +35,8 @@ func hasRetryBudget(ctx context.Context) bool { return ctx.Value(retryBudgetKey{
 
 // retryBudget is a token bucket for the retries to one country. The zero value is full.
 //
-// The newest waiting request gets the next token (LIFO). Under a sustained rate limit, the oldest request's caller is
-// about to give up, so serving it would waste quota.
+// The newest waiting request gets the next token (LIFO). Under a sustained rate limit, serving the oldest request would waste
+// quota, because its caller is about to give up.
 type retryBudget struct {
 	mu        sync.Mutex
 	debt      int // how many responses must arrive to refill the budget
@@ -130,8 +130,8 @@ func (b *retryBudget) earn() {
 	}
 }
 
-// refund returns the token of a retry that got no 429. The token can then be used again, so when a rate limit ends, each round
-// trip releases more of the waiting requests.
+// refund returns a token to the budget after a retry got no 429. Another request can then use the token. When a rate limit ends,
+// each round trip therefore releases more of the waiting requests.
 func (b *retryBudget) refund() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -21,8 +21,8 @@ const (
 type AttemptFunc func(ctx context.Context, node int) AttemptOutcome
 
 // TryNodes tries the nodes in turn, starting at urls[firstIndex]. If an attempt is slow and the hedging budget allows it, the
-// next attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally, or -1. It
-// waits for all attempts to end.
+// next attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally. It returns -1
+// if there is no such node. It waits for all attempts to end.
 func (c *Country) TryNodes(ctx context.Context, urls []string, firstIndex int, attempt AttemptFunc) (winnerIndex int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
@@ -30,8 +30,8 @@ func (c *Country) TryNodes(ctx context.Context, urls []string, firstIndex int, a
 
 	outcomes := make([]AttemptOutcome, len(urls))
 	try := func(ctx context.Context, i int, _ func()) bool {
-		// The nodes before this one were slow or have failed. Let later calls start here, so that even callers with short
-		// deadlines get past several unresponsive nodes over time.
+		// The nodes before this one were slow or have failed, so let later calls start at this node. Over several calls, even a
+		// caller with a short deadline then gets past all the unresponsive nodes.
 		if i != firstIndex {
 			c.prefer(urls[i])
 		}

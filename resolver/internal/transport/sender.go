@@ -20,8 +20,8 @@ type HedgingTransport struct {
 	Next http.RoundTripper
 	Kind Kind
 
-	// IdleTimeout is how long the node may send no data, for this or any other request, before this request fails. The timeout is
-	// extended if the node may be slow: see idle.go. 0 means no limit.
+	// IdleTimeout is how long the node may be silent before this request fails. Data for any request to the node resets the
+	// timer. The timeout is extended if the node may be slow: see idle.go. 0 means no limit.
 	IdleTimeout time.Duration
 
 	// MaxBytes is the size at which a response body is truncated. Bodies are buffered, because they can stall too.

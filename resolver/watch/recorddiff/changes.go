@@ -148,8 +148,8 @@ func (f Facts) present() Facts {
 // Compare returns the changes between two lookup results. It also returns the facts to store for the next comparison. For an
 // identifier's first result, the previous facts are nil, and there are no changes.
 //
-// If the record is not active, only the change of status is reported. The record's other facts are kept, unless it is erased. If
-// the record becomes active again, it is then compared with its earlier content.
+// If the record is not active, only the change of status is reported. Unless the record is erased, its other facts are kept. A
+// record that becomes active again is therefore compared with its earlier content.
 func Compare(previous, current Facts) (changes []Change, toStore Facts) {
 	toStore = maps.Clone(current)
 	if previous == nil {

@@ -31,8 +31,8 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 	}
 }
 
-// Compare reports the differences between successive lookup results for a passport. An unreachable provider is not a change, and
-// a new operation is reported only if it has changed nothing visible.
+// Compare reports the differences between successive lookup results for a passport. An unreachable provider is not a change. A
+// new operation is itself reported only if there is no other visible change.
 func TestDifferencesBetweenLookupResultsAreReported(t *testing.T) {
 	refused := func(kind registry.Kind) Facts { return FactsOfError(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
@@ -140,8 +140,8 @@ func TestOutageIsNotReportedAsChange(t *testing.T) {
 func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "state")
 
-	// run stores a status with Update, and returns the callback's arguments as text: whether it is the first result, and the
-	// changes. The callback returns the given error.
+	// run stores a status with Update, and returns the arguments of Update's callback as text. The arguments are the isFirst flag
+	// and the changes. The callback returns the given error.
 	run := func(status string, failure error) (reported string) {
 		s, err := Open(path)
 		if err != nil {

@@ -11,8 +11,8 @@ import (
 )
 
 // SharedResultsFile is the path of a file that holds the last results for an unnamed list, such as a pipe. The Store of an
-// unnamed list is named after the list's identifiers, so it starts empty whenever they change. The shared file keeps the results
-// across such changes.
+// unnamed list is named after the list's identifiers, so any change to the identifiers starts a new, empty Store. The shared file
+// keeps the results across such changes.
 //
 // Each list still needs its own Store: two jobs with different lists must both report a change to a customer who is on both
 // lists. Such jobs may run concurrently, so the shared file is open only during a method call. If the path is empty, nothing is
@@ -57,8 +57,8 @@ func (path SharedResultsFile) Save(observations []Observation) error {
 	})
 }
 
-// since is like Compare, but compares s.Facts with two earlier results: the one in the list's own Store, and s.Shared. A
-// difference from either result is a change, because we do not know which one the user saw last.
+// since is like Compare, but compares s.Facts with two earlier results. One comes from the list's own Store, and the other is
+// s.Shared. A difference from either result is a change, because we do not know which one the user saw last.
 func (s Observation) since(own Facts) (changes []Change, keep Facts) {
 	changes, keep = Compare(s.Shared, s.Facts)
 	if own == nil {

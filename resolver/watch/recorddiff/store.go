@@ -51,8 +51,8 @@ func open(path string, wait time.Duration) (*Store, error) {
 	return &Store{db}, nil
 }
 
-// checkFormat rejects a file that is not a state file, or has a newer format version. It writes only to an empty file, which it
-// initialises.
+// checkFormat fails if the file is not a state file, or if it has a newer format version. If the file is empty, checkFormat
+// initialises it. No other file is written to.
 func checkFormat(db *bolt.DB) error {
 	tx, err := db.Begin(true)
 	if err != nil {
@@ -99,9 +99,9 @@ type Observation struct {
 	Shared Facts
 }
 
-// Update compares new results with the stored ones, and runs the callback for each. The callback gets the result's index, whether
-// this is the identifier's first result, and the changes. The results are stored only after all those calls have succeeded. After
-// a crash, a change may therefore be reported twice, but is never lost.
+// Update compares new results with the stored ones, and calls the "report" function for each result. That function receives the
+// result's index, a flag that marks the identifier's first result, and the changes. The results are stored only after all those
+// calls have succeeded. After a crash, a change may therefore be reported twice, but is never lost.
 func (s *Store) Update(observations []Observation, report func(i int, isFirst bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {

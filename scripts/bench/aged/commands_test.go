@@ -28,8 +28,8 @@ func (s *site) commandJobs() []job {
 	}
 }
 
-// commandJob returns a job that runs the command lines with the passport's own wallet directory. Its cost is the mean CPU time of
-// the commands, excluding the servers.
+// commandJob returns a job that runs the command lines with the passport's own wallet directory. The job's cost is the mean CPU
+// time of the commands. It excludes the servers' CPU time.
 func (s *site) commandJob(name string, lines ...string) job {
 	return job{"dcann " + name, func(ctx context.Context, p *passport) (total time.Duration, err error) {
 		for _, line := range lines {

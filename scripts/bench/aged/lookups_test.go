@@ -93,8 +93,8 @@ func (s *site) requestCost(ctx context.Context, visitor *http.Client, url, body 
 	return total / count, nil
 }
 
-// newVisitor returns a client with its own loopback source address, and so its own rate limit at the explorer. It disables
-// compression, which would cost more than some lookups.
+// newVisitor returns a client with its own loopback source address. The explorer therefore gives the client its own rate limit.
+// The client disables compression, because compressing would cost more than some lookups do.
 func newVisitor(number int) *http.Client {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(1+number))}}
 	transport := &http.Transport{DialContext: dialer.DialContext, DisableCompression: true}

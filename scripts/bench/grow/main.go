@@ -1,12 +1,12 @@
 // Grow adds passports to the state of a stopped single node, many times faster than a node accepts them over HTTP.
-// "scripts/bench.sh --size" uses it to build large registries. It prints a sample of the identifiers.
+// "scripts/bench.sh --size" uses it to build large registries. Grow prints a sample of the identifiers.
 //
 //	grow -data DIR -provider DID -n COUNT [-sample COUNT] [-population FILE]
 //
 // Grow passes the create operations to the state's own Apply method, and then adds a seal. The rows, the log and the map are
 // therefore those of a real registry, with two differences. First, the signatures are random bytes. A node serves them unchecked,
-// but a verifying client rejects them. Second, most operations are applied in identifier order, which saves Pebble most of its
-// compactions. The last eighth is applied in random order, to fill Pebble's upper levels as real traffic does.
+// but a verifying client rejects them. Second, most operations are applied in identifier order, so that Pebble needs far fewer
+// compactions. The last eighth of the operations is applied in random order, to fill Pebble's upper levels as real traffic does.
 package main
 
 import (

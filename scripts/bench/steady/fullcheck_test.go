@@ -22,9 +22,9 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// BenchmarkFullCheck times "dcann cluster check --full" on one node whose passports have each changed once. It measures the p99
-// latency of 500 lookups a second during the check, and in up to five rounds after it. Each reported p99 is the median over
-// rounds of 5 s.
+// BenchmarkFullCheck times "dcann cluster check --full" on one node whose passports have each changed once. It sends 500 lookups
+// a second, and measures their p99 latency in rounds of 5 s. The rounds run during the check, and up to five more follow it. Each
+// reported p99 is the median over those rounds.
 func BenchmarkFullCheck(b *testing.B) {
 	size := rogue.Must(strconv.Atoi(cmp.Or(os.Getenv("DCANN_BENCH_PASSPORTS"), "100000")))
 	s := sitetest.NewWithDefaultSettings(b, sitetest.BinaryPath(b))

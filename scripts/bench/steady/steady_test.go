@@ -1,11 +1,11 @@
 //go:build e2e && linux
 
-// Package steady measures one node under sustained load, with its memory limited. It observes the node only from outside, so it
-// can measure any release.
+// Package steady measures one node under sustained load, with the node's memory limited. It observes the node only from outside,
+// so it can measure any release.
 //
-// A round of writes ends when the node has finished the compactions that the writes caused. No round therefore leaves work to the
-// next, and the measured rate is one that compaction can sustain. Series of rounds are repeated until their cost stops rising,
-// and only the last series is reported.
+// A round of writes ends when the node has finished the resulting compactions. No round therefore leaves work to the next, and
+// compaction can keep up with the measured rate. The rounds run in series. A series is repeated until its cost stops rising, and
+// only the last series is reported.
 package steady
 
 import (

@@ -30,8 +30,8 @@ func passInterval(stateBytes int64) time.Duration {
 	return min(time.Duration(stateBytes/bytesPerPeriod+1)*scrubEvery, eraseWithin/3)
 }
 
-// erasure reports the bytes that one erasure scrub pass writes, and its largest compaction. It makes the node run the scrub
-// without its usual pauses, which would last for hours.
+// erasure reports how many bytes one pass of the erasure scrub writes, and the size of the pass's largest compaction. The node
+// runs the scrub without the usual pauses, which would last for hours.
 func (r *run) erasure() error {
 	stateBytes, err := r.node.StateBytes()
 	if err != nil {

@@ -81,8 +81,8 @@ func TestUnhealthyNode(t *testing.T) {
 		list = "low-disk/leader,wrong-key/leader,frozen/leader"
 		o.rate = 100
 		o.hold = 3 * time.Second
-		// Raise the election timeout. While one voter is unhealthy, the leader depends on the only other healthy voter, and would
-		// step down whenever the busy machine delays that voter.
+		// Raise the election timeout. While one voter is unhealthy, the leader depends on the only other healthy voter. With the
+		// normal timeout, the leader would step down whenever the busy machine delays that voter.
 		o.env = []string{"DCANN_ELECTION_TIMEOUT=1s"}
 	}
 

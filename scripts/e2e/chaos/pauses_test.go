@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// pauses is a client that continuously creates passports, and fetches the proof of the newest. It measures the longest time
-// without an acknowledged write, and the longest time without a new proof. It is safe for concurrent use.
+// pauses is a client that continuously creates passports, and fetches the proof of the newest passport. The client measures the
+// longest time without an acknowledged write, and the longest time without a new proof. It is safe for concurrent use.
 type pauses struct {
 	client *client.Client
 	trust  *proof.Trust

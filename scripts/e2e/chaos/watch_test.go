@@ -61,8 +61,8 @@ func (w *watched) seen() int {
 	return w.changes
 }
 
-// crash returns the first line of a node's server log that shows a defect, such as a panic, or "". A node may exit with an error,
-// but it must not panic.
+// crash returns the first line of a node's server log that shows a defect, such as a panic. It returns "" if there is no such
+// line. A node may exit with an error, but must not panic.
 func crash(path string) string {
 	f, err := os.Open(path)
 	if err != nil {

@@ -204,8 +204,8 @@ func (u *scriptRunner) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// request sends a request and returns the response body, or an error unless the status is 200. args are the URL and, for POST,
-// the content type and the body.
+// request sends an HTTP request, and returns the response body. It fails unless the status is 200. args holds the URL. For POST,
+// args also holds the content type and the body.
 func request(ctx context.Context, method string, args []string) (string, error) {
 	args = append(args, "", "")
 	r, err := http.NewRequestWithContext(ctx, method, args[0], strings.NewReader(args[2]))

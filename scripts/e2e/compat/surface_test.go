@@ -40,8 +40,8 @@ func (i item) contains(inner item) bool {
 // A surface is the public interface of one release, as a set of items.
 type surface map[item]bool
 
-// removed returns the items of the old surface that the new one lacks, sorted. It omits the members of a removed item, so that
-// one upgrade step covers a command and its flags.
+// removed returns, in sorted order, the items that are in the old surface but not in the new one. It omits the members of a
+// removed item, so that one upgrade step covers a command and its flags.
 func removed(before, after surface) []item {
 	remaining := surface{}
 	for i := range after {

@@ -35,8 +35,9 @@ func found(o *operator) {
 	o.wantProof()
 }
 
-// awaitFoundersVotes waits until all members are voters. No dcann command does this. "dcann cluster found" returns as soon as its
-// own node is ready. "dcann cluster status --check" accepts a node that missed the first election and has joined as a non-voter.
+// awaitFoundersVotes waits until all members are voters. No dcann command waits for that. The command "dcann cluster found"
+// returns as soon as its own node is ready. The command "dcann cluster status --check" accepts a node that missed the first
+// election and has joined as a non-voter.
 func (o *operator) awaitFoundersVotes() {
 	o.t.Helper()
 	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")

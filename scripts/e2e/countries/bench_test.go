@@ -158,8 +158,8 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 }
 
 // besideCountry measures lookups of the given passports while the last country is faulty. To cause the fault, it sends the signal
-// to that country's node. As background load, it looks up 50 unknown passports per second in that country. The results are for
-// the given passports: their lookup rate with a warm cache, and their median uncached latency.
+// to that country's node. As background load, it looks up 50 unknown passports per second in that country. It returns the given
+// passports' lookup rate with a warm cache, and their median latency without a cache.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	c.nodes[0].Signal(signal)

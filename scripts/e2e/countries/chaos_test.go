@@ -54,8 +54,8 @@ func (a *attack) count(what string) {
 	a.counts[what]++
 }
 
-// refusal counts a failed request. If no fault excuses the failure, the test fails, but only at the end, so that the report shows
-// the total.
+// refusal counts a failed request. A failure that no fault excuses makes the test fail. The test still runs to its end, so that
+// the report shows the total number of failures.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
 	a.Must(nil) // stop if the run has already failed, because every request would fail too
 	if excused {

@@ -42,8 +42,8 @@ func (n *network) unverifiedBatches(ids []registry.ID) float64 {
 	return time.Since(began).Seconds()
 }
 
-// coldBatch restarts the resolver with an empty directory, and sends it a batch. It returns the batch's latency and the CPU time
-// of all servers, in seconds.
+// coldBatch restarts the resolver with an empty directory, and sends the resolver a batch. It returns the batch's latency and the
+// CPU time of all servers, both in seconds.
 func (n *network) coldBatch(ids []registry.ID) (took, used float64) {
 	n.resolver.Kill()
 	n.Must(os.RemoveAll(n.Path("resolver")))

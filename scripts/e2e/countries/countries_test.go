@@ -1,13 +1,13 @@
 //go:build e2e && linux
 
 // Package countries runs a network of countries with a resolver, as real processes. Its tests inject faults into the network, and
-// its benchmarks measure it.
+// its benchmarks measure the network.
 //
-// In the chaos run, three countries of three nodes each witness each other. Holders update and move their passports, while links
-// are cut, processes are killed, and one country serves false proofs. Two resolvers are queried, one of which follows the logs.
-// Each response is checked against the operations that the holders signed.
+// The chaos run has three countries, each with three nodes. The countries act as witnesses for each other. Holders update and
+// move their passports, while links are cut, processes are killed, and one country serves false proofs. Two resolvers are
+// queried, one of which follows the logs. Each response is checked against the operations that the holders signed.
 //
-// Routine events happen too: cosigners stop, keys rotate, policies change, a country is restored, and a fourth one leaves.
+// Routine events happen too: cosigners stop, keys rotate, policies change, a country is restored, and a fourth country leaves.
 // Meanwhile a company reads from a gate, under grants that are issued and revoked.
 package countries
 

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// events plays rounds of all events in random order until the run's time is up, and always completes the first round. A country
-// leaves only in the first round.
+// events runs rounds until the run's time is up. Each round plays all events in random order. The first round is always
+// completed, and it is the only round in which a country leaves.
 func (a *attack) events(dice *rand.Rand) {
 	defer a.over.Store(true)
 	some := func(of int) *country { return a.countries[dice.IntN(of)] }

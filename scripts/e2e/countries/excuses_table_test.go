@@ -144,9 +144,9 @@ func TestHarnessClassifiesWithheldStrands(t *testing.T) {
 	}
 }
 
-// The resolver may withhold a strand without an excuse in only one case. The resolver has verified a changed passport, and an
-// outage begins before it can verify the provider (in xb). In the table, "whole" is the last complete response, and "got" is the
-// response under test.
+// The resolver may withhold a strand without an excuse in only one case: it has verified a changed passport, and an outage begins
+// before it can verify the provider (in xb). In the table, "whole" is the last complete response, and "got" is the response under
+// test.
 func TestHarnessClassifiesPartialResponses(t *testing.T) {
 	t.Parallel()
 	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
@@ -172,8 +172,8 @@ func TestHarnessClassifiesPartialResponses(t *testing.T) {
 	}
 }
 
-// A gate rejects a read for a passport in xb. An excuse still applies for about 20 seconds after it ends, or about 90 if the
-// reason is CountryUnreachable. There is no such grace period after a gate outage.
+// A gate rejects a read for a passport in xb. An excuse still applies for about 20 seconds after it ends, or for about 90 seconds
+// if the rejection's reason is CountryUnreachable. There is no such grace period after a gate outage.
 func TestHarnessClassifiesRejectedReads(t *testing.T) {
 	t.Parallel()
 	tests := []struct {

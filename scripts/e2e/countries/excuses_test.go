@@ -113,8 +113,8 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// lately returns the time of the oldest failure that the resolver may still have cached. Pass the time of the last successful
-// proof. No cached failure is older than that, because a proof clears the cached failures.
+// lately returns the time of the oldest failure that may still be in the resolver's cache. Pass the time of the last successful
+// proof. No cached failure is older than that proof, because a proof clears the cached failures.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }
@@ -156,9 +156,9 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 	case registry.CountryUnverifiable:
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
-		// An outage can begin after the resolver verifies a changed passport, but before it verifies the provider. A passport
-		// also counts as changed if only its country differs. That is because a move may leave the sequence number unchanged:
-		// until the source closes the passport, both countries serve the same transfer operation.
+		// An outage can begin after the resolver verifies a changed passport, but before the resolver verifies the provider. A
+		// passport also counts as changed if only its country differs, because a move may leave the sequence number unchanged.
+		// Until the source country closes the passport, both countries serve the same transfer operation.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The passport lives in xa. Its history has a create, and a second operation that was acknowledged just now. The correct response
-// shows only the create, with a proof that is no newer than the second operation.
+// The passport lives in xa. Its history has a create operation, and a second operation that was acknowledged just now. The
+// correct response shows only the create operation, with a proof that is no newer than the second operation.
 func TestHarnessDetectsEachKindOfWrongResolverResponse(t *testing.T) {
 	t.Parallel()
 	p := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()})

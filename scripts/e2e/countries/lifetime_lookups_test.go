@@ -115,8 +115,8 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. It skips
-// some watchers that have no result yet: those whose resolver has the default zone refresh interval. Such a resolver may take a
+// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. It skips a
+// watcher that has no result yet, if that watcher's resolver has the default zone refresh interval. Such a resolver may take a
 // minute to learn of a new country.
 func (l *lookups) await() {
 	since := time.Now()

@@ -94,8 +94,8 @@ func (f *lifetime) step(name string, procedure func()) {
 }
 
 // settle waits until lookups work after the board's last decision, and then checks that a write succeeds. The write comes last
-// because it triggers a checkpoint, and a checkpoint can end an outage. An earlier write could therefore hide an outage from
-// which an idle registry would never recover.
+// because it triggers a checkpoint, and a checkpoint can end an outage. An earlier write could therefore hide an outage that
+// would last forever in an idle registry.
 func (f *lifetime) settle() {
 	f.awaitZone(f.lookups.resolvers[1])
 	f.lookups.await()
@@ -386,8 +386,8 @@ func (f *lifetime) restoreAfterTakeover() {
 	f.resetAndRestore()
 	entry := f.entry("")
 
-	// In practice, the leader stops waiting for cosignatures long before the board decides. To simulate that delay, first wait
-	// until the new log is published without cosignatures and is idle.
+	// In practice, the leader stops waiting for cosignatures long before the board decides. To simulate the board's delay, first
+	// wait until the new log is published without cosignatures and is idle.
 	f.await(f.first.nodes[0].url()+wire.PathCheckpoint, "")
 	f.publish(entry)
 	f.expectBothKeys()

@@ -103,8 +103,8 @@ func (n *network) accept(p *person, of *country) {
 	n.Must(err)
 }
 
-// operate signs the passport's next operation, and submits it until it is acknowledged. The country argument is the destination
-// of a transfer, and is empty for other operations. The edits modify the record.
+// operate signs the passport's next operation, and submits it until it is acknowledged. The "to" argument is the destination
+// country of a transfer, and is empty for other operations. The edits modify the record.
 func (n *network) operate(p *person, act registry.Act, to registry.Country, edits ...func(*registry.Record)) {
 	head := p.signed[len(p.signed)-1]
 	record := *head.Record

@@ -24,7 +24,8 @@ import (
 // stopCosigners stops a witness and the auditor for more than 30 s. After that time, leaders publish without a cosigner quorum.
 //
 // The country that runs the witness does not need that witness, so it lacks only the auditor's cosignature. The other countries
-// lack both. The auditor restarts 3 s before the witness, so they briefly lack only the witness's cosignature.
+// lack both cosignatures. The auditor restarts 3 s before the witness, so for a moment those countries lack only the witness's
+// cosignature.
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Kill()
 	a.killed(34*time.Second, nil, auditor)
@@ -96,8 +97,8 @@ func (a *attack) changePolicy(c *country) {
 	a.nextPolicy(c, "--accreditation %s/accreditation.pem,%s --per-hour %d %s", c.code, file, 1000-a.decisions%100, withdraw)
 }
 
-// addLog has the board add a log with this key file and timeline number to the country's zone entry. It returns the keys of all
-// the country's logs.
+// addLog makes the board add a log to the country's zone entry. The new log has the given key file and timeline number. addLog
+// returns the keys of all the country's logs.
 func (a *attack) addLog(c *country, file string, timeline uint64) (keys []string) {
 	trust := a.Run("trust --key %s --origin %s", file, proof.Origin(string(c.code)+".example", c.code, timeline))
 	key := rogue.Must(proof.ParseTrust([]byte(trust + "\n"))).Logs()[0].Keys[0]

@@ -104,8 +104,8 @@ func (f *file) settle(w *write) {
 	w.acked = w.acked || w.content != absent // an unacknowledged delete may be missing from the revocation journal
 }
 
-// excuse flags a rolled-back write as lost if it overlaps a time span that the wallet has warned of. Deletes are never excused,
-// because the gate must replay them from its revocation journal.
+// excuse flags a rolled-back write as lost if the wallet has warned of lost writes in an overlapping time span. Deletes are never
+// excused, because the gate must replay them from its revocation journal.
 func (f *file) excuse(reported []span) {
 	for _, w := range f.writes {
 		w.lost = w.willRollBack && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {

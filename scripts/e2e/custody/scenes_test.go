@@ -242,8 +242,8 @@ func (r *run) recoverFromKill(s *strand) {
 	r.audit(s)
 }
 
-// writeDuringMove pauses a move after it has copied the files, just before it freezes the old folder. During the pause, the
-// holder's other device and a company write to the strand.
+// writeDuringMove pauses a move between copying the files and freezing the old folder. During the pause, the holder's other
+// device and a company write to the strand.
 func (r *run) writeDuringMove() {
 	s := r.ensureFileAndGrant(pick(r, r.strands))
 	overwritten := r.putNew(s, small)
@@ -344,8 +344,8 @@ func (r *run) rollBackStore(v *vault) {
 }
 
 // moveAway moves a strand out of a vault whose store is about to be rolled back. One device issues a grant, and the other device
-// replaces that grant during the move. The companies switch to the new vault at once. After the rollback, the old vault could no
-// longer refer them to the replacement grant.
+// replaces that grant during the move. The companies switch to the new vault at once, because after the rollback the old vault
+// could no longer refer them to the replacement grant.
 func (r *run) moveAway(s *strand) {
 	devices := pick(r, [][2]string{{"laptop", "phone"}, {"phone", "laptop"}})
 	r.onlyDevice = devices[0]
@@ -361,9 +361,9 @@ func (r *run) moveAway(s *strand) {
 	}
 }
 
-// loseArrival moves a strand, and then rolls the new vault back to before the move. The files are older than the period that the
-// rollback loses, so the old vault has them, and the holder must be able to recover them from there. Grants cannot be recovered,
-// so the holder revokes them first.
+// loseArrival moves a strand, and then rolls the new vault back to before the move. The files were written before the move, so
+// the old vault still has them. The holder must be able to recover them from there. Grants cannot be recovered, so the holder
+// revokes them first.
 func (r *run) loseArrival() {
 	ends := []*vault{r.own, r.database}
 	r.random.Shuffle(2, func(i, j int) { ends[i], ends[j] = ends[j], ends[i] })

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// Each function that returns a fault sets up one case of the test in table_test.go. That test calls fault.inject, checks that the
-// output of fault.health matches fault.cause, calls fault.repair, and expects the node to work again.
+// Each function that returns a fault sets up one case of the test in table_test.go. That test calls fault.inject, and checks that
+// the output of fault.health matches fault.cause. It then calls fault.repair, and expects the node to work again.
 
 // readOnlyState remounts the state directory of a single node read-only, so that the node can create no file in it.
 func readOnlyState(t *testing.T) fault {

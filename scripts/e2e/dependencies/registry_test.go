@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Each function that returns a fault sets up one case of the test in table_test.go. That test calls fault.inject, checks that the
-// output of fault.health matches fault.cause, calls fault.repair, and expects the servers to work again.
+// Each function that returns a fault sets up one case of the test in table_test.go. That test calls fault.inject, and checks that
+// the output of fault.health matches fault.cause. It then calls fault.repair, and expects the servers to work again.
 
 // restoredRegistry restores the registry from a backup while a gate and a witness are running. Their trust file then lacks the
 // registry's new log.

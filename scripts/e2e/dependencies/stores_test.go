@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// Each function in this file sets up one case of the test in table_test.go. That test calls fault.inject, checks that the output
-// of fault.health matches fault.cause, calls fault.repair, and expects the gate to work again.
+// Each function in this file sets up one case of the test in table_test.go. That test calls fault.inject, and checks that the
+// output of fault.health matches fault.cause. It then calls fault.repair, and expects the gate to work again.
 
 // readOnlyDatabase makes the database read-only, as a managed PostgreSQL does when its disk is nearly full.
 func readOnlyDatabase(t *testing.T) fault {

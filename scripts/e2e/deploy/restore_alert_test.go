@@ -20,7 +20,7 @@ import (
 )
 
 // A node backs up to MinIO. A test restore, which uses a second key, writes a metrics file. Prometheus reads these metrics from a
-// node exporter. The test is not parallel, because the bucket's credentials are in the environment.
+// node exporter. This Go test does not run in parallel, because the bucket's credentials are in the environment.
 func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 	testkit.SkipIfShort(t)
 	testkit.ToolPath(t, "prometheus-node-exporter")

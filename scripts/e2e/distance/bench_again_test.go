@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// shortRefresh is a refresh interval short enough that cached results expire between rounds. With an even shorter interval, a
-// batch's prefetched proofs would expire on a busy machine before the batch uses them.
+// shortRefresh is a refresh interval short enough that cached results expire between rounds. It must not be shorter, or on a busy
+// machine a batch's prefetched proofs would expire before they are used.
 const shortRefresh = 5 * time.Second
 
 // A reprover is a resolver that has already verified all its passports once.

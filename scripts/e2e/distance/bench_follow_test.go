@@ -148,8 +148,8 @@ func (b *bench) lookupsAfterIdling(c company, ids []registry.ID) {
 		fmt.Sprintf("%d; %.1f ms", requests, p99(times)), fmt.Sprintf("%.1f ms", median(times)))
 }
 
-// watchRound changes some customers, and measures the next round of "dcann watch". The resolver that does not follow the log gets
-// only a sample of the customers, because a full round would take it minutes.
+// watchRound changes some customers, and measures the next round of "dcann watch". The plain resolver, which does not follow the
+// log, gets only a sample of the customers. A full round at that resolver would take minutes.
 func (b *bench) watchRound(following, plain company, changing []*distance.Person) {
 	// As the last write, change a passport that is not a customer. Once the resolver shows that change, it has read all earlier
 	// changes too.

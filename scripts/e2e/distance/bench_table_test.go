@@ -114,8 +114,8 @@ func (b *bench) change(people []*distance.Person) {
 	b.country.AwaitPublication()
 }
 
-// takeTurn resumes a company and lets it catch up. takeTurn then changes each person's passport, and measures the CPU time until
-// the table shows the changes.
+// takeTurn resumes a company's paused processes, and lets them catch up. It then changes each person's passport, and measures the
+// CPU time until the table shows the changes.
 func (b *bench) takeTurn(k *tableKeeper, people []*distance.Person) {
 	awaitTable := func() {
 		for _, p := range people {

@@ -14,8 +14,8 @@ func (r *run) addFollower() {
 }
 
 // cachedChanges removes a key and suspends a provider. The follower must show both changes while the plain resolver still serves
-// its cached result. The follower's cache entry is newer than the plain resolver's, and so expires later. Expiry alone therefore
-// cannot put the follower ahead.
+// its cached result. The follower's cache entry is newer than the plain resolver's, and so expires later. If the follower shows
+// the changes first, it must therefore have learned of them from the log.
 func (r *run) cachedChanges() {
 	c := r.Countries[2]
 	provider := c.NewProvider("doomed")

@@ -55,9 +55,9 @@ func (s *Server) LookUpAtRate(perSecond int, ids []registry.ID) LookupResults {
 // LowRateLookups is how many passports LookUpAfterHeavyLoss looks up before it raises the rate.
 const LowRateLookups = 10
 
-// LookUpAfterHeavyLoss measures a load spike on connections that have just suffered heavy packet loss. It looks up the first
-// LowRateLookups passports at one per second with 10% loss, and then the rest at LookupRate over a lossless link. It returns the
-// results of the second phase.
+// LookUpAfterHeavyLoss measures a load spike on connections that have just suffered heavy packet loss. In the first phase, it
+// looks up LowRateLookups passports at one per second, with 10% loss. In the second phase, it looks up the remaining passports at
+// LookupRate over a lossless link. It returns the results of the second phase.
 func (s *Server) LookUpAfterHeavyLoss(ids []registry.ID) LookupResults {
 	s.Site.SetLinks(Link{RoundTrip: RoundTrip, Mbit: LosslessLink.Mbit, Loss: 10})
 	s.LookUpAtRate(1, ids[:LowRateLookups])

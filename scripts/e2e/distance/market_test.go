@@ -26,10 +26,11 @@ const (
 )
 
 // addGateAndConnector adds a vault, a shop and their customer, each at its own site. All three must be registered in the same
-// country, xa. Every site has a private address, and a wallet does not follow a referral to another country at such an address.
+// country, xa. The reason is that every site has a private address, and a wallet refuses to follow a referral to another
+// country's private address.
 func (r *run) addGateAndConnector() {
-	// Use HTTP/2, as wallets and browsers do. An HTTP/1.1 server closes a connection on which no header arrives in time. A
-	// request may pick such a connection just as it closes, and net/http does not retry a POST or PUT.
+	// Use HTTP/2, as wallets and browsers do. An HTTP/1.1 server closes a connection on which no header arrives in time. The
+	// client may reuse such a connection just as the server closes it, and net/http does not retry a POST or PUT.
 	r.Site("holder").Client.Transport.(*http.Transport).ForceAttemptHTTP2 = true
 
 	var provider *Provider

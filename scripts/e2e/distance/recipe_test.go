@@ -161,8 +161,8 @@ func (r *tableRun) addLastCustomer() *Person {
 	return last[0]
 }
 
-// overtake checks that a key removal reaches the table before the recipe has worked through its backlog. The last argument is an
-// SQL FROM clause that selects the backlog.
+// overtake removes a key, and checks that the removal reaches the table before the recipe has finished its backlog. The last
+// argument is an SQL FROM clause that selects the backlog.
 func (r *tableRun) overtake(when string, p *Person, backlog string) {
 	r.removeKey(when, p)
 	if r.table.Count(backlog) == 0 {
@@ -210,8 +210,8 @@ func (r *tableRun) restore(c *Country, backup string) {
 	board.Run("zone publish --dir zone --key online.pem 2.json")
 }
 
-// checkPace checks that the resolver never rate-limited the recipe. It also checks the recipe's own lookup count. The count
-// reveals a missing throttle even on a machine that is too slow to reach the resolver's limit.
+// checkPace checks that the resolver never rate-limited the recipe. It also checks how many lookups the recipe has recorded. That
+// count reveals a missing throttle, even on a machine that is too slow to reach the resolver's limit.
 func (r *tableRun) checkPace() {
 	lookups := r.table.Count("lookups")
 	allowed := recipeBurst + int(recipeRate*time.Since(r.began).Seconds())

@@ -42,8 +42,8 @@ func (s *Server) awaitReady() {
 	})
 }
 
-// StartWith restarts a stopped server with an edited command line, and waits until it is ready. The edit substitutes the argument
-// "flags" for the text in the argument "replaced".
+// StartWith restarts a stopped server with an edited command line, and waits until the server is ready. The "replaced" argument
+// is the text to remove from the command line, and "flags" is the text to insert in its place.
 func (s *Server) StartWith(flags, replaced string) {
 	s.Args = strings.Fields(strings.Replace(strings.Join(s.Args, " "), replaced, flags, 1))
 	s.Start()

@@ -57,8 +57,8 @@ type World struct {
 	resolvers atomic.Int32 // number of resolvers started so far
 }
 
-// Run creates a world in which all sites run the given dcann binary, and runs the callback through sitetest.RunScenario. The
-// world is torn down when t ends.
+// Run creates a world in which all sites run the given dcann binary. It then calls the "play" function through
+// sitetest.RunScenario. The world is torn down when the test ends.
 func Run(t testing.TB, program string, config Config, play func(*World)) {
 	t.Helper()
 	testkit.FailUnlessRoot(t)

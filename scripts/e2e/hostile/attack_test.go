@@ -28,7 +28,7 @@ import (
 // plan is the input of the process that runs the hostile clients. The process reads the plan from standard input, runs until
 // standard input is closed, and then prints an attackReport.
 //
-// Real hostile clients have their own machines, and take no CPU time from the registry. The simulated ones therefore run in a
+// Real hostile clients have their own machines, and take no CPU time from the registry. The simulated clients therefore run in a
 // separate process at idle priority. The report shows whether that process still got enough CPU time.
 type plan struct {
 	Nodes     []target

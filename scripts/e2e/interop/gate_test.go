@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestThirdPartyOAuthClientsWorkWithGate uses oauth4webapi, jose, curl, PyJWT and Authlib as a company's clients at a real gate,
-// with a real node and a real wallet. oidc-provider provides an attestor's login, and @sd-jwt/sd-jwt-vc verifies the attestor's
-// links.
+// TestThirdPartyOAuthClientsWorkWithGate runs a real gate, node and wallet. The company's clients are oauth4webapi, jose, curl,
+// PyJWT and Authlib. An attestor's login uses the package oidc-provider, and the package @sd-jwt/sd-jwt-vc verifies the
+// attestor's links.
 func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -69,8 +69,8 @@ func TestJavaScriptUnitTestsPass(t *testing.T) {
 	}
 }
 
-// TestJavaScriptClientWorksWithRealRegistry submits every kind of operation and statement to a real node with the package in
-// registry/client/js. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
+// TestJavaScriptClientWorksWithRealRegistry uses the package in registry/client/js to submit every kind of operation and
+// statement to a real node. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
 func TestJavaScriptClientWorksWithRealRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")

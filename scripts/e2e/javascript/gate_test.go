@@ -76,8 +76,8 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	front := http.NewServeMux()
 	toNode := proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
 	front.HandleFunc("/", func(response http.ResponseWriter, r *http.Request) {
-		// Buffer the request body, because the HTTP server closes it when the response begins. If the reverse proxy had not read
-		// the body to its end by then, it would drop its connection to the node.
+		// Buffer the request body, because the HTTP server closes the body when the response begins. If the reverse proxy were
+		// still reading the body then, the proxy would drop its connection to the node.
 		r.Body = io.NopCloser(bytes.NewReader(rogue.Must(io.ReadAll(r.Body))))
 		toNode.ServeHTTP(response, r)
 	})

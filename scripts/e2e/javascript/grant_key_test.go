@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// The browser wallet must derive the same grant key from a passkey's secret as deriveGrantKey does. The script gets 256 pairs of
+// Given a passkey's secret, the browser wallet and deriveGrantKey must derive the same grant key. The script gets 256 pairs of
 // the form SECRET=KEY. That is enough pairs for some of the derived numbers to begin with a zero byte.
 func TestBrowserWalletDerivesSameGrantKeyAsGo(t *testing.T) {
 	testkit.SkipIfShort(t)

@@ -1,7 +1,8 @@
 //go:build e2e && linux
 
 // Package lies runs a registry with a dishonest operator, alongside a real witness, a real auditor and two companies that run
-// "dcann resolve". For each kind of lie, it checks which parties detect it, and has a third party verify their evidence.
+// "dcann resolve". For each kind of lie, the test checks which parties detect the lie. A third party then verifies their
+// evidence.
 package lies
 
 import (

@@ -97,8 +97,8 @@ func (c *country) makeFleet() {
 			"--set", "election-timeout=" + (10 * roundTrip).String(),
 			"--set", "scrub-every=" + c.scrubEvery.String(),
 		},
-		// Use environment variables, because an older release ignores those that it does not know. The Raft log gets its default
-		// size limit, which is so large that only an erasure scrub truncates the log.
+		// Use environment variables, because an older release ignores unknown variables. The Raft log gets its default size
+		// limit, which is so large that only an erasure scrub truncates the log.
 		Env: []string{"DCANN_ERASE_WITHIN=" + c.eraseWithin.String(), "DCANN_LOG_BYTES=256MiB"},
 	})
 	c.site.Accreditation = filepath.Join(c.ClusterDir(), "accreditation.pem")

@@ -59,8 +59,8 @@ func (u *customer) signUp(provider string) {
 	u.checkAccess()
 }
 
-// checkAccess checks that the customer can read the file, and that a company can resolve the passport. Both clients keep the
-// state that they verified in earlier calls.
+// checkAccess checks that the customer can read the file, and that a company can resolve the passport. Both clients keep their
+// verified state between calls.
 func (u *customer) checkAccess() {
 	u.run("company", "resolve", u.id)
 	u.run("wallet", "passport", "check")

@@ -71,8 +71,8 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	return nil
 }
 
-// checkErased runs after the holders have stopped writing. Before the erase-within deadline, each node must report that no
-// erasure is pending. Its files must then contain no erased secret.
+// checkErased runs after the holders have stopped writing. Before the "erase-within" deadline, each node must report that no
+// erasure is pending. The node's files must then contain no erased secret.
 func checkErased(c *country, all *secrets) error {
 	began := time.Now()
 	if err := applyDueErasures(c); err != nil {
@@ -125,8 +125,8 @@ func applyDueErasures(c *country) error {
 	return nil
 }
 
-// checkFiles fails the run if a node's files contain an erased secret. If the files lack a secret that was not erased, checkFiles
-// only returns an error.
+// checkFiles fails the run if a node's files contain an erased secret. If a secret that was not erased is missing from the files,
+// checkFiles only returns an error.
 func checkFiles(c *country, files *scanner, n *fleet.Node) error {
 	found, err := files.scan(n.DataDir())
 	if err != nil {

@@ -107,7 +107,7 @@ func (o *operator) awaitTruncatedLogs() error {
 }
 
 // scrubbedIndex returns the index up to which erasure scrubs have removed a node's Raft entries. The metric for the Raft log's
-// size cannot show this, because after a restart it is estimated from the file size.
+// size cannot show the removal, because after a restart the node estimates that metric from the file size.
 func scrubbedIndex(n *fleet.Node) (uint64, error) {
 	file, err := os.Open(filepath.Join(n.DataDir(), "raft", "scrubbed"))
 	if err != nil {

@@ -89,8 +89,8 @@ func playRoutineAndDisaster(t *testing.T) {
 	archive.breakOneChain()
 	endTraffic()
 
-	// Two customers sign up, one with the current wallet and one with the last release's. Their passports are in no full backup,
-	// so the restore needs the change files.
+	// Two customers sign up. One uses the current wallet, and the other uses the previous release's wallet. No full backup
+	// contains their passports, so the restore needs the change files.
 	customers := []*customer{
 		{country: c, name: "today", binary: c.site.Program},
 		{country: c, name: release.String(), binary: oldBinary},

@@ -127,8 +127,8 @@ type testRestore struct {
 
 const testRestoreConfig = "drill.yaml"
 
-// startTestRestore restores and starts a separate node while production keeps running. The bucket has only one timeline so far,
-// so the restore needs the keys but no --timeline.
+// startTestRestore restores and starts a separate node while production keeps running. The restore needs the keys. It needs no
+// --timeline flag, because the bucket has only one timeline so far.
 func (a *archive) startTestRestore() *testRestore {
 	address := testkit.FreeAddress(a.t)
 	settings := fmt.Sprintf("country: %s\ndata: drill\nhttp: %s\n%s", fleet.Country, address, a.settings)

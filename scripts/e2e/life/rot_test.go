@@ -56,8 +56,8 @@ func (b *badBucket) throttles(name string) bool {
 }
 
 // restoreThroughFaults restores a voter from a faulty bucket. It uses the manual's command, which has no --retry flag. The
-// preferred full backup is unreadable, so the restore must fall back to another backup. One of the change files after that other
-// backup is unreadable too. The bucket also throttles requests for a while.
+// preferred full backup is unreadable, so the restore must fall back to a second backup. One of the change files that follow the
+// second backup is unreadable too. The bucket also throttles requests for a while.
 func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	proxy := storagetest.NewS3FaultProxy(a.t, "http://"+a.bucket.address)
 	restore := func(args ...string) proc.Result {

@@ -43,8 +43,8 @@ type secrets struct {
 
 func newSecrets() *secrets { return &secrets{patterns: map[pattern]secret{}} }
 
-// addKey adds a key to the search, as text and as raw bytes. The time argument is when the key was erased, or zero if the key
-// must stay.
+// addKey adds a key to the search, as text and as raw bytes. The "erased" argument is the time of the key's erasure, or zero if
+// the key must stay on disk.
 func (s *secrets) addKey(id registry.ID, key jws.PublicKey, erased time.Time) {
 	found := secret{"the key " + key.String() + " of " + string(id), erased}
 	s.add(found, []byte(key.Multikey()))

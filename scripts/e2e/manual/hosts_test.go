@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// hosts simulates the servers n1, n2 and n3 of the first-day guide, each as a directory. Each runs a node of the test country xz,
-// and n1 also runs a gate.
+// hosts simulates the servers n1, n2 and n3 of the first-day guide. Each server is a directory, and runs a node of the test
+// country xz. n1 also runs a gate.
 type hosts struct {
 	dir      string // the hosts' directory, which is also the laptop's working directory
 	registry string // the URL of n1

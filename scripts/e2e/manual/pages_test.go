@@ -133,9 +133,9 @@ org=$(dcann org create --rotation shop.pem --name "Corner Shop" --role company)
 	}
 }
 
-// TestDemoBehavesAsReadmeDescribes follows the links at the end of the demo's output. The first must show Alice's passport. Two
-// others must show a node's home page and its API reference. The curl command and its response must match the README. No secret
-// may be printed.
+// TestDemoBehavesAsReadmeDescribes follows the links at the end of the demo's output. The first link must show Alice's passport.
+// Two other links must show a node's home page and its API reference. The curl command and its response must match the README. No
+// secret may be printed.
 func TestDemoBehavesAsReadmeDescribes(t *testing.T) {
 	t.Parallel()
 	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(e2e.ReadFile(t, "README.md"))

@@ -26,9 +26,9 @@ var (
 	commentLine    = regexp.MustCompile(`(?m)^ *#.*\n`) // an interactive zsh does not support comments
 )
 
-// withFixture adapts a page that is written for production servers. It prepends the commands of testdata/NAME.sh, and moves
-// production paths into a temporary directory. A page called NAME-TOPIC also uses testdata/NAME.sh. If that file does not exist,
-// the page is returned unchanged.
+// withFixture adapts a page that is written for production servers. It prepends the commands of testdata/NAME.sh, and replaces
+// production paths with paths in a temporary directory. A page called NAME-TOPIC also uses testdata/NAME.sh. If that file does
+// not exist, the page is returned unchanged.
 func withFixture(t *testing.T, name, text string) string {
 	t.Helper()
 	name, _, _ = strings.Cut(name, "-")

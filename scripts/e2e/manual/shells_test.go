@@ -25,7 +25,7 @@ func bash(t *testing.T, env []string, commands string) string {
 }
 
 // zsh feeds the commands to an interactive zsh without start-up files. Unlike a script, an interactive zsh does not support
-// comments, and applies history expansion to "!". The commands must stop all servers that they start.
+// comments, and applies history expansion to "!". The commands must leave no server running.
 func zsh(t *testing.T, env []string, commands string) string {
 	t.Helper()
 	const requireNoJobs = `

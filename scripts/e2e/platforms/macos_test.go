@@ -63,8 +63,8 @@ func TestMacOSDemoAcceptsWritesAfterSystemSleep(t *testing.T) {
 	term.run("wallet init --sheet sheet.txt")
 }
 
-// goOnMacOS returns a go command that runs in a simulated macOS environment: a long temporary directory path, 127.0.0.1 as the
-// only loopback address, a soft limit of 256 open files, and none of our Linux-specific code.
+// goOnMacOS returns a "go" command that runs in a simulated macOS environment. The temporary directory has a long path, 127.0.0.1
+// is the only loopback address, and the soft limit is 256 open files. Our Linux-specific code is left out.
 func goOnMacOS(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	testkit.FailUnlessRoot(t)

@@ -46,8 +46,8 @@ func startWine(t *testing.T) (env []string) {
 	return env
 }
 
-// addProcessPrng adds ProcessPrng, which Go calls for random bytes and Wine 8 lacks. The added DLL just forwards the call to
-// RtlGenRandom, which is exported as SystemFunction036.
+// addProcessPrng adds a DLL with the function ProcessPrng. Go calls that function for random bytes, but Wine 8 lacks it. The DLL
+// just forwards the call to RtlGenRandom, which is exported as SystemFunction036.
 func addProcessPrng(t *testing.T, library string) {
 	t.Helper()
 	if _, err := os.Stat(library); err == nil {

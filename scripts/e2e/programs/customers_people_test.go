@@ -73,8 +73,8 @@ func (c *crowd) addPeople(n, revocations int) {
 	})
 }
 
-// newPeople creates n customers. Every customer finishes a step before any begins the next step, so that they wait together for
-// the registry to publish its log.
+// newPeople creates n customers. All customers finish one step before any of them begins the next. They therefore share each wait
+// for the registry to publish its log.
 func (c *crowd) newPeople(n int) []*person {
 	ctx := c.T.Context()
 	people := make([]*person, n)

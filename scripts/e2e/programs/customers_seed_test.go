@@ -66,8 +66,8 @@ type template struct {
 	grant, path, invitation string
 }
 
-// The method "names" returns the template's identifiers, and namesOf returns those of a clone. Each identifier of a clone is as
-// long as the one that it replaces.
+// The method "names" returns the template's identifiers, and namesOf returns those of a clone. Each of a clone's identifiers has
+// the same length as the template's corresponding identifier.
 func (t template) names() []string {
 	subject := wire.Subject(t.passport.Subject()).String()
 	return []string{string(t.passport), subject, t.grant, t.path, t.invitation}

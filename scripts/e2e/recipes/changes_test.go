@@ -36,8 +36,8 @@ type jobs struct {
 }
 
 // This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
-// grants. That restriction shows that the job does not check every grant. It must learn which rows to delete from the grant feed
-// or from a reset.
+// grants, which proves that the job does not check every grant. The job must rely on the grant feed, or on a reset, to learn
+// which rows to delete.
 func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -65,8 +65,8 @@ func TestDailyRecipeChecksStoredGrants(t *testing.T) {
 		check(t, os.Remove(list))
 	}
 
-	// Ann's vault stops responding, which pauses her grant. The job must fail while the paused grant is one of nine (more than a
-	// tenth), and succeed once it is one of ten.
+	// Ann's vault stops responding, which pauses her grant. The job must fail if more than a tenth of the grants are paused. It
+	// must therefore fail with nine grants in total, and succeed with ten.
 	for i := range 6 {
 		j.store(fmt.Sprint("dan", i), j.customers["dan"].grant)
 	}

@@ -46,7 +46,7 @@ func newFixture(t *testing.T) *fixture {
 }
 
 // newProject returns a project without our client, and starts no server. Third-party packages are linked into the parent
-// directory, so that Node.js finds them but npm does not prune them.
+// directory, where Node.js finds them and npm does not prune them.
 func newProject(t *testing.T) *fixture {
 	t.Helper()
 	return newProjectFrom(t, e2e.RepoRoot(), e2e.RepoRoot())

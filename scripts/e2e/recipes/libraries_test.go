@@ -55,8 +55,8 @@ func (s *fixture) installWheel(t *testing.T) {
 		test -e venv/lib/python*/site-packages/dcann/py.typed`)
 }
 
-// testLibraries registers a company as the manual does, and tests each language's shop and sandbox test. The languages run in
-// sequence, because they share the company's domain.
+// testLibraries registers a company as the manual does. For each language, it then tests the example shop, and runs that
+// language's sandbox test. The languages run in sequence, because they share the company's domain.
 func (s *fixture) testLibraries(t *testing.T) {
 	s.installWheel(t)
 	company := s.shell(t, "{\n"+firstBlock(t, companyPage, "## Register\n")+`} >&2; echo "$COMPANY"`)

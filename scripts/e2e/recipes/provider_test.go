@@ -21,7 +21,7 @@ import (
 
 // TestProviderRecipesWorkWithStockJWTLibraries runs the workflow of docs/reference/provider-api.md five times in each language,
 // with 21 signatures each time. About half of these 105 ECDSA signatures are high-S. The registry must convert each high-S
-// signature to low-S before storing it. A proof that contains a high-S signature does not verify.
+// signature to low-S before storing it, because a proof with a high-S signature does not verify.
 func TestProviderRecipesWorkWithStockJWTLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

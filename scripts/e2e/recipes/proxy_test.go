@@ -27,9 +27,9 @@ LogLevel Connect
 LogFile "tinyproxy.log"
 `
 
-// TestLibrariesWorkBehindHTTPProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on both the public
-// and the private address, and the proxy connects to either. Any refusal of the private address must therefore come from the
-// library.
+// TestLibrariesWorkBehindHTTPProxy puts tinyproxy between the libraries and a gate with TLS. The gate listens on a public address
+// and a private address, and the proxy is willing to connect to both. Any refusal of the private address must therefore come from
+// the library.
 func TestLibrariesWorkBehindHTTPProxy(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

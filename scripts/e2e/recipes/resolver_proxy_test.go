@@ -20,7 +20,8 @@ import (
 const proxyPassword = "s3cret/@"
 
 // behindPassword serves the given handler on loopback behind basic authentication, like a company's reverse proxy. It returns the
-// environment for a recipe. The test fails if the http_proxy in that environment receives a request.
+// environment for a recipe. That environment also sets http_proxy to another server, and the test fails if that server receives a
+// request.
 func behindPassword(t *testing.T, next http.Handler) (env []string) {
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, password, _ := r.BasicAuth(); password != proxyPassword || strings.HasPrefix(r.UserAgent(), "Python-urllib") {

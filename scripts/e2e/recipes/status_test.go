@@ -35,8 +35,8 @@ type statusScene struct {
 	deadline time.Duration
 }
 
-// This test puts grants into each state, at real gates. States that need action by a registry operator are covered by the shared
-// test vectors instead.
+// This test puts grants into each state, at real gates. It omits the states that need action by a registry operator. The shared
+// test vectors cover those states.
 func TestLibrariesAgreeOnGrantStatus(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

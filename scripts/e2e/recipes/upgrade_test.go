@@ -26,8 +26,8 @@ func (s *fixture) releasedLibraries(t *testing.T, release released.Release) stri
 	return dir
 }
 
-// The manual's commands must replace the installed library, even if the old package file still exists, or the old and new
-// packages have the same version.
+// The manual's commands must replace the installed library. They must do so even if the old package file still exists, and even
+// if the old and new packages have the same version.
 func TestDocumentedUpgradeReplacesInstalledLibraries(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -59,8 +59,8 @@ func (s *site) getLink(account, flags string) error {
 
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
-// An identity link is an attested fact, here a phone number. After the upgrade the holder can still present it to a shop, and the
-// attestor still remembers which passport the account belongs to.
+// An identity link is an attested fact, here a phone number. After the upgrade, the holder can still present the link to a shop.
+// The attestor also still remembers which passport the account belongs to.
 func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
@@ -190,8 +190,8 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 		s.Must(os.CopyFS(s.Path(copyTo), os.DirFS(s.Path("club"))))
 	}
 
-	// Make the old release write three data directories. The first is from before the table is published, and the second is from
-	// after. The third contains only the marker file "published".
+	// Make the old release write three data directories. It writes the first before the table is published, and the second
+	// afterwards. The third directory contains only the marker file "published".
 	serve("club")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()

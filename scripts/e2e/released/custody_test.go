@@ -33,8 +33,9 @@ func (s *site) secondVault() (id string) {
 	return id
 }
 
-// A strand moves from the previous release's gate to a current gate, and back. Three things must move with it: its files, the
-// active second.grant, and the revocation of first.grant. StartGate creates both grants and the file "kept".
+// A strand moves from the previous release's gate to a current gate, and back. Three things must move with the strand: its files,
+// the active grant "second.grant", and the revocation of the grant "first.grant". StartGate creates both grants and the file
+// "kept".
 func TestStrandCanMoveBetweenOldAndNewGates(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

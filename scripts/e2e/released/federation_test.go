@@ -68,8 +68,8 @@ func (s *site) startNetwork() network {
 	return n
 }
 
-// The current servers start while the registries and the zone's keeper are down. Any response that they give can therefore come
-// only from the files that the old release wrote.
+// The current servers start while the registries and the zone's keeper are down. The servers can therefore respond only from the
+// files that the old release wrote.
 func TestUpgradeKeepsStateOfFederationServers(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

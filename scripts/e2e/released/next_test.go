@@ -23,7 +23,7 @@ import (
 )
 
 // nextRelease builds a made-up future release with one more cluster version and two new record fields. That release rejects the
-// field Motto until the cluster reaches the new version. The field Forgotten deliberately lacks this guard.
+// new field "Motto" until the cluster reaches the new version. The new field "Forgotten" deliberately lacks this guard.
 func nextRelease(t *testing.T) (program string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -105,8 +105,8 @@ func (s *site) submit(url string, op []byte) error {
 	return err
 }
 
-// In a registry that runs two releases, an old node exits when it reaches a committed operation that it cannot parse. The old
-// node must not treat the operation as rejected. The other nodes apply the operation, so the states would diverge silently.
+// In a registry that runs two releases, an old node exits when it reaches a committed operation that it cannot parse. The other
+// nodes apply the operation. If the old node treated the operation as rejected instead, the nodes' states would diverge silently.
 func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

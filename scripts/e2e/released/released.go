@@ -88,7 +88,7 @@ func (r Release) BinaryPath(ctx context.Context) (string, error) {
 }
 
 // cached returns the path of the named file in the release's cache. If the file is missing, the callback creates it under a
-// temporary path, so that an interrupted run leaves nothing that looks complete.
+// temporary path. An interrupted run therefore cannot leave a partial file under the final name.
 func (r Release) cached(name string, create func(path string) error) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {

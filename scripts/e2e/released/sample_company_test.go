@@ -52,8 +52,8 @@ func (s *site) openConnector() {
 	}
 }
 
-// expectLoginRequirements checks the parameters that the stored application's settings require for a login (PKCE or a nonce). A
-// login must start with those parameters, and must be rejected without them.
+// expectLoginRequirements checks that the stored application's settings still apply. The settings require certain login
+// parameters (PKCE or a nonce). A login with those parameters must start, and a login without them must be rejected.
 func (s *site) expectLoginRequirements() {
 	s.T.Helper()
 	authorize := "http://" + sitetest.ReplaceIPWithLocalhost(s.text("connector address")) + "/authorize?" + url.Values{

@@ -230,8 +230,8 @@ func (s *site) storeCustomers() {
 	s.recordOutput("gate invitation list --data gate")
 }
 
-// openCustomers checks the billing list and the invitations. It must run before any traffic reaches the gate. Traffic would
-// change the metered usage if the test runs in the month in which the sample was made.
+// openCustomers checks the billing list and the invitations. It must run before any traffic reaches the gate. If the sample was
+// made in the current month, traffic would change the metered usage.
 func (s *site) openCustomers() {
 	s.expectRecordedOutput(s.text("bill"), "deletedBytes", "grants")
 	s.expectRecordedOutput("gate invitation list --data gate", "status")

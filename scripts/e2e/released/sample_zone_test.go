@@ -8,7 +8,7 @@ import (
 )
 
 // The current program must open the federation sample in testdata from each release since commit 2f6334b. storeZone wrote those
-// samples, and runs only with the -store flag. It saves values in s.notes for openZone.
+// samples, and runs only with the -store flag. storeZone also saves values in s.notes for openZone.
 func TestStoredFederationSamplesAreStillReadable(t *testing.T) {
 	sample(t, "zone", since("2f6334b"), storeZone, openZone)
 }
@@ -36,8 +36,8 @@ func storeZone(s *site) {
 	s.notes.Texts["start resolver"] = s.StopServer("resolver", syscall.SIGTERM)
 }
 
-// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down. The log sizes that
-// they report can therefore come only from the old release's files.
+// openZone renews the stored zone with the new addresses. The cosigners start while the registries are down. The cosigners can
+// therefore know the log sizes only from the old release's files.
 func openZone(s *site) {
 	for _, c := range []string{"xa", "xb"} {
 		s.WriteFile(c+".json", s.Run("zone entry --cluster %s --operator Registry --contact ops@%[1]s.example --cosigner %s",

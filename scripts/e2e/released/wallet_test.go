@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// The registry is rolled back to before a key rotation. A new wallet cannot detect that, but an upgraded wallet must detect it
-// from the proofs that the old release stored.
+// The registry is rolled back to before a key rotation. A wallet without stored proofs cannot detect the rollback. An upgraded
+// wallet must detect it, using the proofs that the old release stored.
 func TestUpgradedWalletDetectsRollback(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)

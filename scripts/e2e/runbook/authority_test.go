@@ -147,8 +147,8 @@ node-key: key.pem
 node-ca: root.pem
 `
 
-// An operator with an existing CA writes by hand the files that "dcann cluster init" would generate. The nodes trust only the
-// root. Their certificates come from intermediate CAs, and their keys use different algorithms.
+// An operator with an existing CA does not use "dcann cluster init", and writes that command's files by hand. The nodes trust
+// only the root CA. Their certificates come from intermediate CAs, and their keys use different algorithms.
 func TestClusterRunsWithOperatorsOwnCA(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -124,8 +124,8 @@ func procedureBucket(t *testing.T) {
 	g.end()
 }
 
-// procedureNewServers simulates the loss of all servers. It restores from the bucket onto new servers at other addresses. The
-// only local files that it uses are in the operator's directory D.
+// procedureNewServers simulates the loss of all servers. It restores from the bucket onto new servers at other addresses. It uses
+// no local files except those in the operator's directory, "D".
 func procedureNewServers(t *testing.T) {
 	d := newGrownCluster(t)
 	d.useBucket()

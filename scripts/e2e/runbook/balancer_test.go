@@ -142,7 +142,7 @@ func (d *workspace) awaitBalanced() {
 }
 
 // lookUpOnOneConnection requests the path repeatedly until a response closes the connection, or ctx is done. It does not use
-// http.Client. That client retries a GET when a reused connection closes, which would hide a failure.
+// http.Client, because that client would hide a failure by retrying a GET when a reused connection closes.
 func lookUpOnOneConnection(ctx context.Context, address, path string, answered *atomic.Int64) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {

@@ -46,8 +46,8 @@ func (g *guide) withSetting(setting string) *guide {
 	return g.with("cluster init", "cluster init --set "+setting)
 }
 
-// onEach runs the commands up to and including the one that contains the given text. It does so once for each node, with that
-// node's name in place of n1.
+// onEach runs the commands in order, and stops after the first command that contains the given text. It runs these commands once
+// for each node, with that node's name in place of n1.
 func (g *guide) onEach(part string, nodes ...string) {
 	g.t.Helper()
 	left := 0

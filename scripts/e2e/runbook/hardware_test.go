@@ -165,7 +165,7 @@ func (h *hardwareSite) startAgent() {
 }
 
 // moveCheckpointKey bootstraps a registry with its checkpoint key in a file, and follows the runbook to switch to a key in the
-// HSM. It writes the trust file next.txt, which lists only the HSM keys of the log and of the witness.
+// HSM. It writes the trust file next.txt. That file lists only two keys, the log's and the witness's, and both are in the HSM.
 func (h *hardwareSite) moveCheckpointKey() {
 	h.boot(voters...)
 	h.section("Founding a registry").with("--country xa", "--country xa --accreditation operator.pem").withSetting("shutdown-delay=0s").all()

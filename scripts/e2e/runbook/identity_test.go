@@ -207,8 +207,8 @@ func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	}
 }
 
-// lookupWatch runs three loops. Two look up the customer, at the resolver and at n2. The third reads a file through the gate as
-// the company.
+// lookupWatch runs three loops. One looks up the customer at the resolver, and another does so at n2. The third acts as the
+// company, and reads a file through the gate.
 type lookupWatch struct {
 	strict atomic.Bool     // set while the registry has a leader; every lookup must then succeed
 	rounds [3]atomic.Int64 // the number of successes in each loop

@@ -143,8 +143,8 @@ func procedureDeadDisk(t *testing.T) {
 	d.expectRecords(w.end(), "n2", "n3")
 }
 
-// A single node has bootstrapped the registry. That node loses its disk while the other nodes are down. It must wait to rejoin
-// them: if it bootstrapped again, there would be two registries.
+// A single node has bootstrapped the registry. That node loses its disk while the other nodes are down. It must wait until it can
+// rejoin them. If it bootstrapped again, there would be two registries.
 func TestWipedFirstNodeDoesNotBootstrapAgain(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -1,5 +1,5 @@
-// Command wheel packs registry/client/python as a wheel (PEP 427), without Python. The same files and version give the same
-// bytes. It prints the wheel's path.
+// Command wheel packs registry/client/python as a wheel (PEP 427), without Python, and prints the wheel's path. The same files
+// and version always produce the same bytes.
 //
 //	wheel CHECKOUT VERSION DIR
 package main

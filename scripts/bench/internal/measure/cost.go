@@ -34,10 +34,11 @@ func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Writ
 	return n.MeasureCost(count, func() error { return n.SubmitAll(count, operation) })
 }
 
-// MeasureCost runs sendWrites, which makes writeCount writes. It waits for the resulting compactions, and returns the total cost.
+// MeasureCost runs sendWrites, which makes writeCount writes. MeasureCost then waits for the resulting compactions, and returns
+// the total cost.
 //
-// Bytes are counted at write system calls, because the kernel's count of written pages overstates Bolt's small rewrites. Bytes
-// that went neither to the state's files nor to this client are attributed to the Raft log.
+// Bytes are counted at the write() system calls, because the kernel's count of written pages overstates Bolt's small rewrites.
+// Bytes that went neither to the state's files nor to this client are attributed to the Raft log.
 func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (WriteCost, error) {
 	before, err := n.Usage()
 	if err != nil {
@@ -75,8 +76,8 @@ const (
 )
 
 // watchTables calls the "load" function, and then waits until the state's files stop growing. It returns their total growth, and
-// the time at which the work ended. The growth includes files that were later deleted. It equals the bytes written, because
-// Pebble only appends to its files. While the load runs, watchTables calls the "meanwhile" function at each poll.
+// the time at which the work ended. The growth includes files that were later deleted. Pebble only appends to its files, so the
+// growth equals the bytes written. While the load runs, watchTables calls the "meanwhile" function at each poll.
 func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {

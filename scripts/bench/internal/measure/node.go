@@ -22,8 +22,8 @@ type Node struct {
 	*client
 }
 
-// StartNode starts a node for the registry in dir, which runs until the benchmark ends. If the current user cannot set the memory
-// limit, StartNode logs a warning and continues without it.
+// StartNode starts a node for the registry in dir. The node runs until the benchmark ends. If the current user cannot set the
+// memory limit, StartNode logs a warning and continues without the limit.
 func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	s.T.Helper()
 	dir, err := filepath.Abs(dir)

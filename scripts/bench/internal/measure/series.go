@@ -6,7 +6,7 @@ const maxSeries = 5
 
 // RepeatUntilCostIsSteady calls measureSeries until the measured cost stops rising, and returns the last cost. It checks written
 // bytes as well as CPU time, because a machine that speeds up could hide a rise in CPU time. The tolerance for bytes is larger
-// than for CPU time, because compactions are few and large.
+// than for CPU time, because a few large compactions make the byte count uneven.
 func RepeatUntilCostIsSteady(measureSeries func() (WriteCost, error)) (WriteCost, error) {
 	var previous WriteCost
 	for range maxSeries {

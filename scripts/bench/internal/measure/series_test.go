@@ -6,7 +6,7 @@ import (
 )
 
 // RepeatUntilCostIsSteady repeats a measurement until its cost stops rising noticeably, at most five times, and returns the last
-// cost. Each row has the costs of successive runs, and ends where RepeatUntilCostIsSteady must stop.
+// cost. Each row lists the costs of successive runs. RepeatUntilCostIsSteady must stop at the row's last cost.
 func TestMeasurementIsRepeatedWhileCPUTimeRises(t *testing.T) {
 	tests := [][]time.Duration{
 		// A rise of up to 10% counts as steady, and so does a fall.

@@ -97,8 +97,8 @@ func (e ExitResult) String() string {
 	return fmt.Sprintf("exit status %d: %s", e.Code, e.LastError())
 }
 
-// RunOnForeignData kills the node and runs it on a data directory that is not its own, until it exits, becomes ready, or ctx is
-// done. The caller has to start the node again.
+// RunOnForeignData kills the node, and runs it on a data directory that is not the node's own. The run lasts until the node exits
+// or becomes ready, or until ctx is done. The caller has to start the node again.
 func (n *Node) RunOnForeignData(ctx context.Context, dataDir string) (exit ExitResult, err error) {
 	err = n.whileStopped(func() (err error) {
 		exit, err = n.runUnready(ctx, dataDir)

@@ -55,8 +55,8 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 }
 
 // attach mounts the file system, and retries until it is writable. A power cut shuts the previous mount down, and every call on
-// that mount then fails. Retries are needed because the kernel reuses the previous mount as long as any process holds it. Even a
-// path lookup holds it.
+// that mount then fails. Retries are needed because the kernel reuses the previous mount while any process still refers to that
+// mount. Even a path lookup counts as a reference.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {

@@ -98,8 +98,8 @@ func (n *Node) spawn() error {
 	return nil
 }
 
-// command returns the node's "dcann serve" command. host is the number of the network host on which it runs, usually n.number.
-// env overrides the node's usual environment.
+// command returns the node's "dcann serve" command. The parameter "host" is the number of the network host that runs the command,
+// and is usually n.number. env overrides the node's usual environment.
 func (n *Node) command(host int, env ...string) *exec.Cmd {
 	s := n.site.WithCommandPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
 	return s.CommandForProgram(s.Program, "serve", "--config", n.ConfigFile())
@@ -262,8 +262,8 @@ func (n *Node) PeakMemoryBytes() (int64, error) {
 	return n.process.PeakMemoryBytes()
 }
 
-// IsExitBlockedOnDisk reports whether the process is exiting, but its remaining threads are blocked on the disk in the kernel.
-// Nothing can kill them until the disk works again.
+// IsExitBlockedOnDisk reports whether the process is exiting, but still has threads that wait in the kernel for the disk. Nothing
+// can kill those threads until the disk works again.
 func (n *Node) IsExitBlockedOnDisk() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

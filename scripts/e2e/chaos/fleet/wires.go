@@ -146,8 +146,8 @@ func run(name string, args ...string) (string, error) {
 	return proc.ExecOutput(context.Background(), exec.Command(name, args...))
 }
 
-// NewNetwork returns a network for the given number of nodes, which lasts until the test ends. If useNamespaces is set, it uses
-// network namespaces, which need root. Otherwise it uses loopback.
+// NewNetwork returns a network for the given number of nodes. The network lasts until the test ends. If useNamespaces is set, the
+// nodes get network namespaces, which need root. Otherwise they use loopback.
 func NewNetwork(s *sitetest.Site, nodeCount int, useNamespaces bool) Network {
 	if useNamespaces {
 		return newNamespaces(s.T, nodeCount)

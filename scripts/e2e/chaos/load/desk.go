@@ -20,8 +20,8 @@ const (
 	maxAge         = 12 * time.Second
 )
 
-// These are the clients' request timeouts. A read's timeout must be longer than a leader's freeze. The read is then still pending
-// when the leader resumes, and is among the first requests served.
+// These are the clients' request timeouts. A read's timeout must be longer than the time for which a leader is frozen. The read
+// is then still pending when the leader resumes, and is among the first requests served.
 const (
 	writeTimeout = 4 * time.Second
 	readTimeout  = 6 * time.Second
@@ -185,8 +185,8 @@ func (d *desk) leave(f *file, e *history.RequestEvent) {
 }
 
 // probe starts a background read of the passport that was just written, usually at the slowest node. That node may be a frozen or
-// partitioned leader that has been deposed without knowing it. While the read is pending, the client makes more writes, which a
-// deposed leader would miss. The caller must have obtained f from desk.take.
+// partitioned leader that does not know that it has been deposed. While the read is pending, the client makes more writes, which
+// a deposed leader would miss. The caller must have obtained f from desk.take.
 func (c *client) probe(f *file) {
 	d := c.desk
 	select {

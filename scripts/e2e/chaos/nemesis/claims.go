@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// claims preserves a quorum: at most one voter is claimed for a fault at a time, unless one lane claims all nodes. The replica
-// can be claimed in addition to a voter. Create it with newClaims.
+// claims records which nodes are reserved for a fault. To preserve a quorum, at most one voter is claimed at a time, unless one
+// lane claims all nodes. The replica can be claimed in addition to a voter. Create a value of this type with newClaims.
 type claims struct {
 	mu     sync.Mutex
 	freed  chan struct{} // closed and replaced when a claim ends

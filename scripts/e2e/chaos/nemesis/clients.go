@@ -10,8 +10,8 @@ import (
 // halfOpenClients is the number of clients that connect to each port. It exceeds the peer port's connection limit.
 const halfOpenClients = 1000
 
-// halfOpen opens many idle connections to both ports of a node. The node must keep working, so it is not claimed, and other
-// faults may hit any node meanwhile.
+// halfOpen opens many idle connections to both ports of a node. The node must keep working despite these connections, so halfOpen
+// does not claim it. Other faults may hit any node meanwhile.
 func halfOpen(ctx context.Context, l *lane) error {
 	nodes := l.fleet.Nodes()
 	n := nodes[l.random.IntN(len(nodes))]

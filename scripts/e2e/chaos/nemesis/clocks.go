@@ -71,9 +71,9 @@ func (l *lane) expectUnready(ctx context.Context, n *fleet.Node, by time.Duratio
 	}
 }
 
-// reportWrongClock reports the violation that n is ready although its clock is wrong. It reports nothing if n has lost its data
-// meanwhile, because n then has no stored time from which to detect the skew. Such a node is harmless. Its clock disagrees with
-// those of the other nodes, so it never becomes the leader.
+// reportWrongClock reports a violation: n is ready although its clock is wrong. Nothing is reported if n has lost its data
+// meanwhile, because n then has no stored time from which to detect the skew. Such a node is harmless: it never becomes the
+// leader, because its clock disagrees with the other nodes' clocks.
 func (l *lane) reportWrongClock(n *fleet.Node, by time.Duration) {
 	if !n.HasClockFile() {
 		return

@@ -58,8 +58,8 @@ type lane struct {
 	faults      []fault
 }
 
-// errSkipped means that a fault was not fully injected, and is not counted. Either it had no target, for example because there
-// was no leader, or the run ended first.
+// errSkipped means that a fault was not fully injected. Such a fault is not counted. Either the run ended first, or the fault had
+// no target, for example because there was no leader.
 var errSkipped = errors.New("skipped")
 
 // FaultKinds returns all kinds, in the order of the summary.
@@ -165,7 +165,8 @@ func (l *lane) run(ctx context.Context) error {
 }
 
 // pause waits for a random time in the given range of milliseconds, or until ctx is done. If the bounds are equal, it draws no
-// random number. Polling loops pause a varying number of times, so their draws would make the seeded plan irreproducible.
+// random number. Polling loops rely on this: they pause a varying number of times, so drawing numbers there would make the seeded
+// plan irreproducible.
 func (l *lane) pause(ctx context.Context, least, most int) {
 	d := time.Duration(least) * time.Millisecond
 	if least < most {
@@ -179,8 +180,8 @@ func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
 }
 
-// claim claims the node that the callback picks. The callback receives the current leader. If the picked node gains or loses
-// leadership while the lane waits to claim it, the method starts again.
+// claim reserves a node for a fault. The "pick" function receives the current leader, and chooses the node. If the chosen node
+// gains or loses leadership while the lane waits for that node, the method starts again.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
 		leader, _ := l.fleet.Leader(ctx)

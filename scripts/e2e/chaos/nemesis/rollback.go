@@ -63,13 +63,13 @@ func rolledBack(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// progressExchangeMillis is how long the nodes may need to record each other's progress, which they exchange every second. They
-// can detect a rollback only if the restored data is older than the last exchange.
+// progressExchangeMillis is how long the nodes may need to record each other's progress. The nodes exchange their progress every
+// second, and can detect a rollback only if the restored data is older than the last exchange.
 const progressExchangeMillis = 4000
 
-// rollBackTogether rolls n back, so that some acknowledged writes survive on only one voter. It then starts n and the other voter
-// that lacks those writes. If n voted, these two would form a quorum, and the writes would be lost. The remaining nodes start
-// last.
+// rollBackTogether rolls n back, so that some acknowledged writes survive on only one voter. It then starts the two voters that
+// lack those writes, including n. If n voted, these two would form a quorum, and the writes would be lost. The remaining nodes
+// start last.
 func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
 	others := l.others(n)
 	behind := others[l.random.IntN(len(others))]

@@ -12,7 +12,7 @@ import (
 )
 
 // grow runs a tessera log in dir, and appends entries in several rounds. Each round waits for a checkpoint that satisfies the
-// witness policy. grow prints the last checkpoint.
+// witness policy. The last checkpoint is printed.
 func grow(ctx context.Context, dir, key, policy string) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
 	defer cancel()

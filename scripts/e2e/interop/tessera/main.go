@@ -2,12 +2,12 @@
 //
 //	tessera URL KEY [EARLIER]
 //
-// KEY is the log's verifier key, and EARLIER the text of an earlier checkpoint. The command checks the signature, all tiles and
-// entries, the inclusion of each entry, and the consistency with EARLIER. It prints the checkpoint.
+// KEY is the log's verifier key, and EARLIER is the text of an earlier checkpoint. The command checks the signature, all tiles
+// and entries, the inclusion of each entry, and the consistency with EARLIER. It prints the checkpoint.
 //
 //	tessera append DIR PRIVATE-KEY POLICY
 //
-// appends to a tessera log in DIR, which the policy's witnesses must cosign.
+// This second form appends to a tessera log in DIR. The policy's witnesses must cosign that log.
 package main
 
 import (
