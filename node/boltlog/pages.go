@@ -225,8 +225,8 @@ func (p *pageChecker) page(b, from, to []byte) error {
 		return errElements
 	}
 	// The loop below detects a corrupt count, because the first key must begin right after the last element. If the count was
-	// corrupted to 0, the loop does not run. To detect that case, check that the first element's bytes are zero, as in an empty
-	// page.
+	// corrupted to 0, the loop does not run. To detect that case, check the bytes where the first element would be. In an empty
+	// page, they are all zero.
 	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
 		return errors.New("a page of the Raft log's file is damaged: it has elements, but its count is zero")
 	}

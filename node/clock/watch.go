@@ -26,9 +26,9 @@ const MaxOffset = 5 * time.Second
 // the node needs evidence that its clock is correct.
 const maxGap = 30 * 24 * time.Hour
 
-// noteEvery is how often RecordAgreementWithMajority records that the clock is correct. A step is a jump of the wall clock, as
-// when someone sets it. Steps are measured from the latest recorded reading. If that reading were never renewed, NTP's small
-// corrections could add up to more than MaxOffset over weeks, and raise a warning.
+// noteEvery is how often RecordAgreementWithMajority records that the clock is correct. Monitor measures steps (jumps of the wall
+// clock) from the latest recorded reading. If that reading were never renewed, NTP's small corrections could add up to more than
+// MaxOffset over weeks, and raise a warning.
 const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
@@ -39,20 +39,20 @@ const watchFile = "clock.json"
 //   - It was stepped by more than MaxOffset since it was last known to be correct. Monitor detects that by comparing the wall
 //     clock with the uptime, which cannot be set.
 //   - It is more than MaxOffset behind the registry's last entry.
-//   - It may have jumped far ahead during a reboot. Only a leader checks this case, and only until its clock is first found
-//     correct after the reboot. The clock is suspect if it is more than maxGap past both the last entry and its own last correct
-//     reading.
+//   - It may have jumped far ahead during a reboot: it is more than maxGap past both the last entry and the last reading that was
+//     known to be correct. Only a leader checks this case. After a reboot, the check applies until the clock is first found
+//     correct.
 //
 // While the clock is suspect, Monitor keeps a warning that says why (a "doubt" in the API). The warning is cleared once the clock
-// is corrected or an operator confirms it. Safe for concurrent use.
+// is corrected or an operator confirms the time. Safe for concurrent use.
 type Monitor struct {
 	node   string
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// AutoConfirm is called by Check when a warning begins. If it returns true, the Monitor drops the warning and trusts the
-	// clock, as after ConfirmClock. A development node always returns true, and a production node false. AutoConfirm must be set
-	// before Check is called.
+	// AutoConfirm is called by Check when a warning begins. If AutoConfirm returns true, the Monitor drops the warning and trusts
+	// the clock, as after ConfirmClock. It always returns true on a development node, and false on a production node. AutoConfirm
+	// must be set before Check is called.
 	AutoConfirm func(warning string) bool
 
 	// Event receives a message for the operator when a warning begins or ends, except for a warning that AutoConfirm drops. Event
@@ -190,8 +190,8 @@ func (w *Monitor) evaluate(now time.Time, offset time.Duration, leads bool) (war
 			formatTime(now), behind.Round(time.Second))
 	}
 
-	// Without a saved offset, as after a reboot, a step cannot be measured. Then only a long gap since the last trusted moment
-	// shows that the clock may have jumped forward. lastEntry is 0 if the registry has no entry yet.
+	// Without a saved offset, as after a reboot, a step cannot be measured. The only sign of a forward jump is then a long gap
+	// since the last entry or the last correct reading, whichever is later. lastEntry is 0 if the registry has no entry yet.
 	lastTrusted := lastEntry
 	if right := saved.Right.Time(); right.After(lastTrusted) {
 		lastTrusted = right
@@ -250,9 +250,9 @@ func (w *Monitor) RecordAgreementWithLeader() {
 	}
 }
 
-// RecordDisagreementWithLeader records that the clock is far from the leader's. If the clock has not been stepped, it has
-// drifted, as on a virtual machine that was paused. NTP or an operator will then step it to the correct time. That step
-// must not raise a warning, so this method forgets the saved offset against which steps are measured.
+// RecordDisagreementWithLeader records that this node's clock is far from the leader's. If the clock has not been stepped, it
+// must have drifted, as on a virtual machine that was paused. NTP or an operator will then step the clock to the correct time.
+// That correction must not raise a warning, so this method forgets the saved offset against which steps are measured.
 func (w *Monitor) RecordDisagreementWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

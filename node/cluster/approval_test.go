@@ -246,8 +246,8 @@ func TestUncommittedApprovalIsCountedAsPending(t *testing.T) {
 	})
 }
 
-// A node may stall between its last validation of an approval and Raft's append. It must not become leader again until that
-// approval has an outcome.
+// A node may stall after its last validation of an approval, before Raft appends the entry. The node must not become leader again
+// until that approval has an outcome.
 func TestPendingApprovalPreventsNodeFromBecomingLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -12,16 +12,16 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Backup returns a consistent snapshot of the state. The caller reads it as an archive (node/archive) and closes it. The snapshot
-// holds everything that any node acknowledged before the call. Writes continue meanwhile.
+// Backup returns a consistent snapshot of the state. The caller must read the snapshot as an archive (node/archive), and then
+// close it. The snapshot holds everything that any node acknowledged before the call. Writes continue meanwhile.
 //
 // Before it returns, Backup reads all rows and compares them with the state's hash, so that a damaged backup never replaces a
 // good one. That takes minutes on a large state.
 //
 // Backup returns an error of kind Unavailable if the node cannot confirm that its state is complete. That happens if there is no
 // leader, or if the node is partitioned or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes.
-// If allowStale is true, Backup returns the node's state anyway, and the archive header's AsOf says how old it is. Backup always
-// fails on a node that has no data yet, or whose backups are newer than its data.
+// If allowStale is true, Backup returns the node's state anyway, and the AsOf field of the archive's header says how old the
+// state is. Backup always fails on a node that has no data yet, or whose backups are newer than its data.
 func (c *Cluster) Backup(ctx context.Context, allowStale bool) (*fsm.StateSnapshot, error) {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return nil, err

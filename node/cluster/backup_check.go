@@ -53,8 +53,8 @@ const (
 )
 
 // laterBackups records the last Raft index of each backup file that was found to be ahead of this node's data. The indexes are
-// stored because a later start may be unable to repeat the comparison: the files may be gone, or the node may have reached those
-// indexes with different entries.
+// stored because the node may be unable to repeat the comparison after a restart. By then the files may be gone, or the node may
+// have reached those indexes with different entries.
 type laterBackups struct {
 	Timeline  string   `json:"timeline"`
 	Found     []uint64 `json:"found"`
@@ -79,9 +79,9 @@ func IsBehindItsBackups(dir, timeline string) bool {
 	return later.Timeline == timeline && len(later.Found) > 0
 }
 
-// CheckNoNewerBackups predicts whether a stopped node would be put on hold at its next start, because its backups are newer than
-// its data. If so, it returns an error. The result is only a prediction, because the function opens neither the Raft log nor the
-// state. dir is Config.Dir, and backupNames are the backup files that the node has no record of.
+// CheckNoNewerBackups returns an error if a stopped node's backups appear to be newer than its data. Such a node would be put on
+// hold at its next start. The result is only a prediction, because the function opens neither the Raft log nor the state. dir is
+// Config.Dir, and backupNames are the backup files that the node has no record of.
 func CheckNoNewerBackups(dir, nodeName string, backupNames []string, uptime *lastbackup.UptimeHistory) error {
 	last := uptime.Last()
 	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == nodeName && f.Last > last.Position }
@@ -121,9 +121,9 @@ func (b *backupCheck) isBehind() bool { return b.allowBackup() != nil }
 // so that it still serves lookups that need no proof.
 func (b *backupCheck) holdsVote() bool { return !b.wasSole && b.isBehind() }
 
-// allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback. It
-// returns an error if the node is behind its backups. If such a node made a new backup, retention would delete the backups that
-// have the newer data.
+// allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback.
+// allowBackup returns an error if the node is behind its backups. If such a node made a new backup, retention would delete the
+// backups that have the newer data.
 func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running
@@ -182,8 +182,8 @@ func (c *Cluster) compareAtStart() {
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the named backup files is newer than the voter's data. backupNames
-// are the files that a backup command has found, and that this node has no record of.
+// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the files in backupNames is newer than the voter's data. A backup
+// command has found those files, but this node has no record of them.
 func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	if c.backupCheck.isBehind() {
 		return

@@ -53,8 +53,8 @@ func (f *backedUpFleet) setListError(err error) {
 	f.listErr = err
 }
 
-// backUp adds a change file for the named node. The file ends at the node's applied index plus the argument "ahead". A file from
-// a test restore can be ahead of the node in this way.
+// backUp adds a change file for the named node. The file's last index is the node's applied index + ahead. In practice, a file
+// from a test restore can be ahead of the node.
 func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
 	time.Sleep(2 * time.Second) // file names have a resolution of one second
@@ -101,7 +101,7 @@ func (f *backedUpFleet) mustElectUnheld(a, b string) {
 	}
 }
 
-// rollBackUnseen has n1 and n2 acknowledge a write while n3 is down. It then stops all nodes, and rolls n2 back to before that
+// rollBackUnseen creates a passport on n1 and n2 while n3 is down. It then stops all nodes, and rolls n2 back to before that
 // write. It returns the passport that n2 lost.
 func (f *backedUpFleet) rollBackUnseen() *passport {
 	n2 := f.server("n2")
@@ -188,8 +188,8 @@ func TestRollbackCheckCanBeOverriddenWithoutLeader(t *testing.T) {
 	})
 }
 
-// The leader has lost its majority, and has not noticed yet. It must not start demoting the voter that is on hold. If it did,
-// lifting the hold would not restore the quorum.
+// The leader has lost its majority, and has not noticed yet. The leader must not start demoting the voter that is on hold. Once a
+// demotion had started, lifting the hold would not restore the quorum.
 func TestRollbackCheckCanBeOverriddenAfterQuorumLoss(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)

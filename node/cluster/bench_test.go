@@ -61,8 +61,8 @@ func inParallel(workers, n int, do func(i int)) {
 	wg.Wait()
 }
 
-// BenchmarkBareRaft measures Raft alone, with entries as large as real operations. With 256 callers, an entry holds one
-// operation. With one or four callers, it holds 64. Each caller waits for its entry.
+// BenchmarkBareRaft measures Raft alone, with payloads as large as real operations. With 256 callers, each entry holds one
+// operation. With one or four callers, each entry holds 64 operations. Each caller waits for its entry.
 func BenchmarkBareRaft(b *testing.B) {
 	for _, tt := range []struct {
 		name             string

@@ -18,12 +18,12 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// WriteChangeFile writes a change file (node/archive) to w, with the applied Raft entries that follow afterIndex. The argument
-// "term" is the Raft term at that index, or 0 if the caller does not know it. If afterIndex is 0, the file has no entries, and
-// only reports this node's applied index.
+// WriteChangeFile writes a change file (node/archive) to w. The file holds the applied Raft entries that follow afterIndex. The
+// argument "term" is the Raft term at afterIndex, or 0 if the caller does not know the term. If afterIndex is 0, the file has no
+// entries, and only reports this node's applied index.
 //
-// WriteChangeFile neither reads nor flushes the state's rows, and does not block compaction of the Raft log. A node that cannot
-// confirm that it is up to date writes the entries that it has, and marks the file as stale.
+// WriteChangeFile neither reads nor flushes the state's rows, and does not block compaction of the Raft log. If the node cannot
+// confirm that it is up to date, it writes the entries that it has, and marks the file as stale.
 //
 // If WriteChangeFile rejects the request, it does so before writing anything. The error's kind is NotFound if the Raft log does
 // not continue from the given index and term. The caller then needs a full backup.

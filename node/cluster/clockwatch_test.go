@@ -141,9 +141,11 @@ func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	})
 }
 
-// A starting node needs the operator's confirmation in two cases. In the first, its clock was stepped while the node was stopped.
-// In the second, the machine has rebooted, and the clock is behind the last entry or more than 30 days ahead of it. A
-// confirmation survives restarts.
+// A starting node needs the operator's confirmation in two cases:
+//   - Its clock was stepped while the node was stopped.
+//   - The machine has rebooted, and the clock is either behind the last entry or more than 30 days ahead of that entry.
+//
+// A confirmation survives restarts.
 func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -387,8 +389,8 @@ func TestNodeWarnsIfClockIsBehindRegistryTime(t *testing.T) {
 	})
 }
 
-// Writes continue when the machines are paused one after the other, and their clocks are corrected as they resume. If
-// each node kept distrusting its stepped clock, none would be left to write.
+// Writes continue when the machines are paused one after the other, and their clocks are corrected as they resume. If each node
+// kept distrusting its clock after the correction, no node would be left to write.
 func TestWritesContinueAfterEachVMIsPaused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		machines := map[string]*fakeClock{"n1": {}, "n2": {}, "n3": {}}

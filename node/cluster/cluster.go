@@ -95,8 +95,8 @@ func (c *Cluster) AppliedIndex() uint64 { return c.machine.AppliedIndex() }
 // returns its original result. Result.Err is nil whenever the returned error is nil. A follower forwards the original bytes to
 // the leader, which never forwards them again.
 //
-// A rejection is never based on outdated state. It comes from Apply, or from a confirmed leader that has applied everything that
-// was acknowledged before the call.
+// A rejection is never based on outdated state. It comes either from Apply or from a confirmed leader. That leader has first
+// applied every write that was acknowledged before the call.
 //
 // The error has a registry kind. The kind Unavailable means that the write is not confirmed, and its outcome may be unknown. The
 // caller can safely retry, here or at another node. Error.RetryAfter says when to retry.
@@ -121,20 +121,20 @@ func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint3
 }
 
 // ReadIndex is the barrier for a linearizable read. It returns nil once the state includes everything that any node acknowledged
-// before the call. It works on every node: a follower queries the leader. The error's kind is Unavailable.
+// before the call. It works on every node: a follower queries the leader. If ReadIndex fails, the error's kind is Unavailable.
 func (c *Cluster) ReadIndex(ctx context.Context) error {
 	return c.withNetworkCause(c.reads.ReadIndex(ctx))
 }
 
-// WaitIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. The error's
-// kind is Unavailable.
+// WaitIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. If WaitIndex
+// fails, the error's kind is Unavailable.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 	return c.withNetworkCause(c.reads.WaitIndex(ctx, index))
 }
 
 // CheckBoundedRead checks whether this node may serve a read with bounded staleness. It returns nil if the state includes
-// everything that was acknowledged at least MaxContactAge ago, and otherwise an error of kind Unavailable. A sole voter passes
-// the check from its first election on, even when it cannot write, so a full disk does not stop reads.
+// everything that was acknowledged at least MaxContactAge ago. Otherwise it returns an error of kind Unavailable. Once a sole
+// voter has been elected, it passes the check even when it cannot write. A full disk therefore does not stop its reads.
 func (c *Cluster) CheckBoundedRead() error { return c.withNetworkCause(c.freshness.checkBounded()) }
 
 // Staleness returns an upper bound on the age of this node's state: the state includes every write older than that age. The
@@ -166,8 +166,8 @@ func (c *Cluster) TransferLeadership(ctx context.Context, voterName string) erro
 }
 
 // IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains
-// known, so that it can learn of its removal. Its Raft messages and all its calls except "hello" are rejected. A node that was
-// dropped during a recovery is treated the same way, so that both sides can detect a split brain.
+// known, so that it can learn of its removal. However, its Raft messages are rejected, and so are all its calls except "hello". A
+// node that was dropped during a recovery is treated the same way, so that both sides can detect a split brain.
 func (c *Cluster) IsKnownNode(name string) bool {
 	return c.others.IsKnown(name) || c.others.FindRecoveryThatDroppedNode(name) != nil
 }
@@ -175,7 +175,7 @@ func (c *Cluster) IsKnownNode(name string) bool {
 // CompareStates compares the state hashes of all members at one index. Equal hashes mean that the members have written the same
 // bytes since the registry began. If verifyAllRows is true, every member also reads its Raft log, and checks all rows of a state
 // snapshot against the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may be called on
-// any node. The error's kind is Unavailable.
+// any node. If it fails, the error's kind is Unavailable.
 func (c *Cluster) CompareStates(ctx context.Context, verifyAllRows bool) (wire.CheckReport, error) {
 	return c.comparer.Check(ctx, verifyAllRows)
 }
@@ -196,12 +196,12 @@ func (c *Cluster) ScrubErasedData(ctx context.Context) error { return c.scrubber
 // rejected then.
 func (c *Cluster) CheckDiskSpace() error { return c.writes.CheckSpace() }
 
-// CheckAlive is the liveness check. It returns nil when Raft's main loop, the loop that applies entries, and the Raft log's disk
-// have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is done
-// first, CheckAlive returns ctx's error.
+// CheckAlive is the liveness check. It waits for a response from Raft's main loop, from the loop that applies entries, and from
+// the Raft log's disk, and then returns nil. A busy loop also passes if it is making progress or waiting for disk space. If ctx
+// is done first, CheckAlive returns ctx's error.
 //
-// A replica passes the check, and so does a node that has no quorum, a full or failing disk, or a wrong clock. A node also passes
-// while it receives a snapshot or applies many entries. A restart would not help in these cases.
+// A replica passes the check. So does a node without a quorum, and a node with a full disk, a failing disk or a wrong clock. A
+// node also passes while it receives a snapshot or applies many entries. A restart would not help in these cases.
 func (c *Cluster) CheckAlive(ctx context.Context) error { return c.watchdog.CheckAlive(ctx) }
 
 // ClockReport returns this node's time, and the warning if its clock is suspect.
@@ -219,10 +219,10 @@ func (c *Cluster) ClockReport() wire.ClockReport {
 // that an entry was written with a wrong clock.
 func (c *Cluster) RegistryTimeAheadBy() time.Duration { return c.clocks.RegistryTimeAheadBy() }
 
-// ConfirmClock records an operator's confirmation that this machine's clock is correct. A node whose clock is suspect, for
-// example because it was stepped, writes nothing until it gets this confirmation. The confirmation survives a restart, but does
-// not let the node write while its clock disagrees with the majority's. ConfirmClock returns the clock report from before the
-// call, so the report still shows the warning.
+// ConfirmClock records an operator's confirmation that this machine's clock is correct. A node writes nothing while its clock is
+// suspect, for example after a step, until it gets this confirmation. The confirmation survives a restart, but does not let the
+// node write while its clock disagrees with the majority's. ConfirmClock returns the clock report from before the call, so the
+// report still shows the warning.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	before := c.ClockReport()
 	c.clocks.Watch.ConfirmClock()
@@ -247,11 +247,11 @@ func (c *Cluster) WitnessFailure(witnessName string) error {
 	return c.publisher.Cosigner.Failure(witnessName)
 }
 
-// OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again. It
-// returns the errors of logsigner.ObjectionStore.Overrule.
+// OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again.
+// OverruleObjection returns the errors of logsigner.ObjectionStore.Overrule.
 //
-// The special name wire.OverruleBackups instead lifts the hold that CheckNotBehindBackups reports. That affects only this node, and
-// needs no leader.
+// If witness is the special name wire.OverruleBackups, the call instead lifts the hold that CheckNotBehindBackups reports.
+// Lifting the hold affects only this node, and needs no leader.
 func (c *Cluster) OverruleObjection(witness string) error {
 	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {

@@ -177,8 +177,8 @@ func TestFullStateCheckFindsCorruptRaftEntry(t *testing.T) {
 	})
 }
 
-// An entry that the leader applied long ago is corrupted in its Raft log, and a lagging follower needs it. The leader must exit
-// instead of sending it.
+// A lagging follower needs an entry that the leader applied long ago. That entry is corrupted in the leader's Raft log. The
+// leader must exit instead of sending the entry.
 func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
@@ -279,8 +279,8 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), noAutoFlush)
-		// A write right after a seal makes the next seal due in one second instead of a minute. Wait for a seal here, so that the
-		// write in readDamage makes another seal due soon after the damage.
+		// Normally the next seal is due in a minute, but a write right after a seal makes it due in one second. Wait for a seal
+		// here, so that the write in readDamage makes another seal due soon after the damage.
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool {

@@ -38,8 +38,9 @@ const (
 
 	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can serve bounded reads.
 	//
-	// A deposed leader may take two lease timeouts to notice, so a follower assumes that its state is at least that old. The
-	// state ages further until the leader replies to the follower's next report. The sum must stay within MaxContactAge.
+	// A leader may take two lease timeouts to notice that it was deposed. A follower therefore assumes that its own state is at
+	// least two lease timeouts old. The state ages further until the leader replies to the follower's next report. The total age
+	// must stay within MaxContactAge.
 	MaxLeaseTimeout = (MaxContactAge - report.Interval - lateReplyMargin) / 2
 
 	// lateReplyMargin is the part of MaxContactAge that is reserved for a slow reply from the leader.

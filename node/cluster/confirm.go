@@ -25,8 +25,8 @@ type confirmReply struct {
 // term does not count, since it may have lost its data.
 //
 // Raft's own VerifyLeader is weaker: it counts every heartbeat response that arrives after the call, even if the heartbeat was
-// sent before. A leader that resumes from a process pause finds such old responses in its buffers, while another node already
-// leads. In contrast, confirmLeadership counts only the replies to requests that were sent after the call.
+// sent before the call. A leader that resumes from a process pause may find such old responses in its buffers, although another
+// node already leads. In contrast, confirmLeadership counts only the replies to requests that were sent after the call.
 func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTerm) error {
 	others, needed := r.otherVoters()
 	if needed <= 0 {
@@ -96,8 +96,9 @@ func (r *reads) handleConfirm(context.Context, peerrpc.EmptyMessage) (confirmRep
 	return confirmReply{Term: r.raft.CurrentTerm()}, nil
 }
 
-// termQueries batches term queries, so that at most one is in flight to each voter. Callers that arrive meanwhile share the next
-// query, so a caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
+// termQueries batches term queries, so that at most one is in flight to each voter. Callers that arrive while a query is in
+// flight share the next query. A caller therefore never gets the reply to a query that was sent before the caller arrived. Safe
+// for concurrent use.
 type termQueries struct {
 	mu sync.Mutex
 	// The map "waiting" lists, for each voter, the callers that wait for the next query. A voter is in the map if and only if its

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// watchedNet is a Network that counts the confirm RPCs that its node sends and serves. A leader sends them to the voters before a
-// linearizable read.
+// watchedNet is a Network that counts the "confirm" RPCs that its node sends and serves. A leader sends these RPCs to the voters
+// before a linearizable read.
 type watchedNet struct {
 	peerrpc.Network
 	mu        sync.Mutex
@@ -86,8 +86,8 @@ func watchNets(names ...string) (nets map[string]*watchedNet, change func(name s
 	}
 }
 
-// Linearizable reads share one confirm RPC to each voter, and never cancel it. Cancelling the RPC to the slower voter would close
-// its connection, and the leader would spend most of its time on TLS handshakes.
+// Linearizable reads share one "confirm" RPC to each voter, and never cancel it. Cancelling the RPC to the slower voter would
+// close the connection to that voter, and the leader would spend most of its time on TLS handshakes.
 func TestLinearizableReadsShareOneLeadershipCheck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		nets, change := watchNets("n1")
@@ -119,11 +119,11 @@ func TestLinearizableReadsShareOneLeadershipCheck(t *testing.T) {
 	})
 }
 
-// A slow voter's reply to a confirm call is still in transit when another leader is elected. A client then starts a read on the
+// A slow voter's reply to a "confirm" RPC is still in transit when another leader is elected. A client then starts a read on the
 // old leader, and the reply arrives during this read. The reply predates the election, so it must not confirm the read.
 //
 // startDeposedLeaderWith calls its second callback just before the election. p is a passport whose latest update has not reached
-// n1. With the guard off, the test expects the stale read.
+// n1. With the guard off, the test expects the read to return stale data.
 func TestReadIgnoresOutdatedLeadershipConfirmation(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		nets, change := watchNets("n3")

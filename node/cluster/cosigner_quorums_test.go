@@ -116,8 +116,8 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 	})
 }
 
-// A new leader needs both quorums. If one were enough, a cloned registry could fork the log by signing with one quorum while the
-// original signs with the other.
+// A new leader needs both witness quorums. If one were enough, a cloned registry could fork the log: the clone would use one
+// quorum, and the original would use the other.
 func TestNewLeaderNeedsBothWitnessQuorumsToSign(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)

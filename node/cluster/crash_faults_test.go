@@ -99,8 +99,8 @@ func (sim *simulation) onRPC(from, to, rpc string) error {
 		case 0:
 			sim.cutIncoming(from)
 		case 1:
-			// Block only the Raft messages to the old leader, so that it does not learn of its successor. While the old leader's
-			// lease lasts, two nodes consider themselves the leader, and clients write through one of them.
+			// Block only the Raft messages to the old leader, so that it does not learn of its successor. Until the old leader's
+			// lease expires, both nodes consider themselves the leader, and clients write through one of them.
 			sim.net.holdRaft("*", from)
 			sim.counts.cuts.Add(1)
 		}
@@ -285,8 +285,8 @@ func (sim *simulation) raceOldAndNewLeader(old, next *server) {
 	}
 }
 
-// hasThreeVoters reports whether three voters are up and each has three voters in its configuration. Only then is it safe to wipe
-// a disk, because every acknowledged write is then on two nodes.
+// hasThreeVoters reports whether three voters are up and each has three voters in its configuration. Only then is every
+// acknowledged write on two nodes, which makes it safe to wipe one disk.
 func (sim *simulation) hasThreeVoters() bool {
 	for _, srv := range sim.others(nil) {
 		n := srv.node()

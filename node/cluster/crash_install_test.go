@@ -40,8 +40,8 @@ func TestSnapshotFromFutureTermIsRejected(t *testing.T) {
 	})
 }
 
-// A node responds to the sender of a snapshot before it reopens with the new state. Without that response, the sender
-// would send the snapshot again and again.
+// A node that receives a snapshot replies to the sender first, and then reopens with the new state. Without that reply, the
+// sender would send the snapshot again and again.
 func TestSnapshotIsInstalledOnlyOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var mu sync.Mutex

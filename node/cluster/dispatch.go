@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// dispatch routes an RPC from another node to its handler. from is the caller's name, which the network has authenticated.
+// dispatch routes an RPC from another node to the RPC's handler. The argument "from" is the caller's name, which the network has
+// authenticated.
 //
 // A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the request
 // or encode the reply.
@@ -82,8 +83,8 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	return nil, peerrpc.UnknownMethodError(method)
 }
 
-// handleHello handles the hello RPC, with which nodes discover each other. If the caller is an unlisted former member (see
-// isUnlistedFormerMember), it learns only that it was dropped during a recovery.
+// handleHello handles the "hello" RPC, with which nodes discover each other. An unlisted former member (see
+// isUnlistedFormerMember) gets at most one piece of information: that it was dropped during a recovery.
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	leftBehind := c.others.DetectSplitBrain(from, request)
 	if c.isUnlistedFormerMember(from) {

@@ -1,8 +1,8 @@
 package cluster
 
-// This file has the steps between winning an election and accepting the first write. The new leader checks its clock, because
-// that clock dates every entry. It then applies an entry of its own term. In a new registry, the leader also raises the cluster
-// version. In a restored registry, it begins a new timeline.
+// This file has the steps between winning an election and accepting the first write. The new leader first checks its clock,
+// because that clock dates every entry. The leader then applies an entry of its own term. In a new registry, it also raises the
+// cluster version. In a restored registry, it begins a new timeline.
 
 import (
 	"context"
@@ -61,8 +61,8 @@ func (l *leadership) establish() {
 	// Append a tick, which is an entry without a client's command. Once an entry of this term is applied, so are all earlier
 	// entries.
 	//
-	// A Raft barrier would show that too, but Raft does not pass barriers to the state machine. After a barrier, the commit index
-	// would be ahead of the state's applied index, and a linearizable read would wait for the next write.
+	// A Raft barrier would give the same guarantee, but Raft does not pass barriers to the state machine. After a barrier, the
+	// commit index would be ahead of the state's applied index, and a linearizable read would wait for the next write.
 	_, err := l.AppendTick(ctx)
 	if err != nil || l.raft.CurrentTerm() != term {
 		return
@@ -107,8 +107,8 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 // raiseInitialClusterVersion raises an empty registry to the highest cluster version, so that the registry needs no upgrade. It
 // reports whether l.establish may continue.
 //
-// It first waits until all members have confirmed that they support that version. If a member has not confirmed within
-// Config.ReportWait, the registry starts at its current version, and an operator raises the version later.
+// Before raising the version, it waits until all members have confirmed that they support the highest one. If a member has not
+// confirmed within Config.ReportWait, the registry starts at its current version, and an operator raises the version later.
 func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 	store := l.data.State
 	isEmpty := store.NextLogPosition() == 0 && store.Policy() == nil
@@ -165,10 +165,11 @@ func (l *leadership) allSupportMaxClusterVersion() bool {
 	return true
 }
 
-// beginTimeline starts a new timeline, if this node was restored or recovered and none has started since.
+// beginTimeline starts a new timeline after this node was restored or recovered. It does nothing if a timeline has already begun
+// since then.
 //
-// A restore loses the end of the registry's log, so new writes reuse the positions of lost ones. Clients that follow the log
-// distinguish them by the timeline number, so that number must change before the first write.
+// A restore loses the end of the registry's log, so new writes reuse the positions of lost writes. Clients that follow the log
+// use the timeline number to tell new writes from lost ones. That number must therefore change before the first write.
 func (l *leadership) beginTimeline(ctx context.Context) error {
 	const versionWithTimelines = 2 // the first cluster version that has timelines
 	if l.data.State.ClusterVersion() < versionWithTimelines {

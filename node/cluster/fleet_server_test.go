@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// server simulates one machine: its disks, and the node that currently runs on them. As the production code in node/ does, it
-// opens a new node after the state has been replaced.
+// server simulates one machine: its disks, and the node that currently runs on them. After the state has been replaced, the
+// server opens a new node, as package node does in production.
 type server struct {
 	f       *fleet
 	name    string
@@ -187,8 +187,8 @@ func (s *server) err() error {
 // halt stops the node cleanly, and waits until it has exited.
 func (s *server) halt() { s.end(errors.New("is stopped")) }
 
-// crash ends the node like a power failure, and reports whether the server was up. If the state is in memory (vfs.MemFS), the
-// next start finds everything that was synced, and a part of the rest. A state on a real disk loses nothing.
+// crash ends the node as a power failure would, and reports whether the server was up. If the state is in memory (vfs.MemFS), all
+// synced data survives, and so does a part of the unsynced data. A state on a real disk loses nothing.
 func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
 	before := s.fs
 	up := s.end(powerFailure{unsynced})

@@ -157,8 +157,8 @@ type knownLeader struct {
 	term uint64
 }
 
-// changed stores the current leader and term in k, and reports whether they differ from the previous ones. It returns false for
-// the first leader, and ignores an empty name.
+// changed stores the current leader and term in k, and reports whether they differ from the previous ones. The first leader that
+// k sees does not count as a change. A call with an empty name is ignored.
 func (k *knownLeader) changed(name string, term uint64) bool {
 	current := knownLeader{name: name, term: term}
 	if name == "" || current == *k {

@@ -14,8 +14,8 @@ import (
 )
 
 // n1 is recovered after a quorum loss, and n2 then joins it. The former members still have n2 in their configuration, so n2 must
-// drop their Raft messages, as n1 does. Otherwise they would learn n2's term, win an election with n2's vote, and overwrite n2's
-// entries.
+// drop their Raft messages, as n1 does. If n2 accepted those messages, the former members would learn n2's term, win an election
+// with n2's vote, and overwrite n2's entries.
 func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var refused atomic.Bool
@@ -64,8 +64,8 @@ func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 			f.mustHavePassports("n2", p, q)
 		}
 
-		// Make n2 the leader. It then admits n3, and later n1, which returns with an empty disk. n2 must pass the recovery record
-		// to both, so that they too drop messages from former members.
+		// Make n2 the leader. n2 then admits n3. Later it admits n1, which returns with an empty disk. n2 must pass the recovery
+		// record to both nodes, so that they too drop messages from former members.
 		testkit.Eventually(t, "n2 leads", func() bool {
 			_ = n1.node().TransferLeadership(timeoutContext(t), "n2")
 			return n2.node().leadership.Leading() != nil
@@ -99,8 +99,8 @@ func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 
 // A node that joins a recovered registry first receives entries from before the recovery. The configuration in those entries
 // lists former members, some of which still run with their old data. The new node must not treat them as members. It must,
-// however, accept any leader that was elected since the recovery. Such a leader can be a former member that rejoined after the
-// new node joined.
+// however, accept any leader that was elected since the recovery. That includes a former member that was readmitted later than
+// the new node.
 func TestNewNodeRejectsLeadersFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

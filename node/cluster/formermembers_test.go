@@ -171,8 +171,8 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 	})
 }
 
-// n1 was recovered without n2 and n3. They come back with their old data, and are a majority of the former
-// members. They must not undo what n1 has acknowledged since.
+// n1 was recovered without n2 and n3. Those two come back with their old data, and are a majority of the former members. They
+// must not undo the writes that n1 has acknowledged since its recovery.
 func TestRecoveredNodeIgnoresFormerMembers(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var disabledGuards []func(*wiring)
@@ -237,9 +237,9 @@ func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 		r := &startup.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
 		filter := n.newFormerMembers(r)
 
-		// A request is accepted if it proves that the sender's Raft log contains the recovery entry ("the entry" below). The
+		// The node accepts a request that proves that the sender's Raft log contains the recovery entry ("the entry" below). The
 		// fields "prev" and "term" identify the entry that precedes the request's entries. retryAt is an earlier index at which
-		// the sender should retry. A match at that index would be sufficient proof.
+		// the sender should retry. If the two logs match at that index, the node has sufficient proof.
 		for _, tt := range []struct {
 			name        string
 			prev, term  uint64
@@ -358,8 +358,9 @@ func TestFormerMemberCannotRejoinWithOldData(t *testing.T) {
 	})
 }
 
-// n2 is wiped and joins a recovered node, while the former members still treat n2 as a member. If their entries reach n2 first,
-// n2 must reject the entries, because it could not undo them later.
+// n2 is wiped and joins a recovered node, while the former members still treat n2 as a member. Entries from the former members
+// may reach n2 before those from the recovered node. n2 must reject the former members' entries, because it could not undo them
+// later.
 func TestWipedNodeIgnoresFormerMembersWhileJoining(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var asked atomic.Int64

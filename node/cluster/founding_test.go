@@ -24,9 +24,9 @@ func waitsBeforeFounding(wait bool) func(string, *Config) {
 	}
 }
 
-// n1 bootstraps a registry alone, and other nodes join. Then n1's disk is replaced, and its settings list no other node. It must
-// not bootstrap a second registry, in which it would serve reads, acknowledge writes and vote. With guardOff, n1 does not wait
-// for a hello from the existing cluster, and the test expects the second registry.
+// n1 bootstraps a registry alone, and other nodes join. Then n1's disk is replaced. Although n1's settings list no other node, n1
+// must not bootstrap a second registry. If it did, it would serve reads, acknowledge writes and vote there. With guardOff, n1
+// does not wait for a hello from the existing cluster, and the test expects n1 to bootstrap the second registry.
 func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))
@@ -157,8 +157,8 @@ func TestReplacedFoundersDoNotBootstrapAgain(t *testing.T) {
 	})
 }
 
-// A founding node was down for a long time, and was removed. It comes back with an empty disk, to be joined
-// again. It is no longer a member, but the members still tell it that the registry exists.
+// A founder was down for a long time, and was removed. It comes back with an empty disk, so that it can be added again. Although
+// the founder is no longer a member, the members still tell it that the registry exists.
 func TestRemovedFounderDoesNotBootstrapAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, waitsBeforeFounding(true))
@@ -218,7 +218,7 @@ func TestBootstrapChoosesUniqueTerm(t *testing.T) {
 	})
 }
 
-// After a restore from a backup, a registry's history diverges from the writes that followed the backup. A replica that kept
+// A restore from a backup drops the writes that followed the backup, so the registry's history diverges. A replica that kept
 // those writes must exit, instead of serving a mixture of both histories.
 func TestDivergedReplicaExitsAfterClusterRestore(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -27,8 +27,8 @@ type freshness struct {
 	// The state includes everything that the cluster acknowledged before asOf. asOf is nil until such a time is known.
 	asOf atomic.Pointer[health.ClockReading]
 
-	// mu guards the fields "target" and "latest". Each is nil, or a commit point that this node has not applied yet. The target
-	// is the older of the two. It is kept because a busy node may never catch up with the latest commit point.
+	// mu guards the fields "target" and "latest". Each is nil, or a commit point that this node has not applied yet. "target" is
+	// the older of the two. A busy node may never catch up with "latest", so it needs this older point too.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
 	// behind is true when target is not nil. It may be read without holding mu.

@@ -9,12 +9,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
-// disabled (guardOff). That run expects the failure which the guard prevents.
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard runs a test twice: first with the guard, and then
+// without it (guardOff). The second run expects the failure that the guard prevents.
 
-// A leader is cut off with entries that no other node has. While the new leader is still writing its first entry, it prepares an
-// AppendEntries request for the deposed leader. The request lacks that entry, but is sent later with a commit index that covers
-// the entry. The deposed leader must not conclude from that index that its own entries are committed.
+// A leader is cut off with entries that no other node has. The new leader prepares an AppendEntries request for the deposed
+// leader before the first entry of the new term has been written. The request therefore lacks that entry. It is sent later, with
+// a commit index that covers the entry. The deposed leader must not conclude from that index that its own entries are committed.
 func TestDeposedLeaderDoesNotCommitUnreplicatedEntries(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		if overwriteUncommittedTail(t, guardOff) != guardOff {

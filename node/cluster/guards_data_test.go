@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
-// disabled (guardOff). That run expects the failure which the guard prevents.
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard runs a test twice: first with the guard, and then
+// without it (guardOff). The second run expects the failure that the guard prevents.
 
 // One of three voters is down, and an unreachable fourth node joins. If the new node became a voter at once, only two of four
 // voters would be up, which is not a quorum.
@@ -57,8 +57,8 @@ func TestAddingUnreachableNodeDoesNotBreakQuorum(t *testing.T) {
 	})
 }
 
-// Two of three voters have acknowledged a write, and one of them loses its disk. If it voted again as if
-// nothing had happened, it could help to elect the third voter, which never had the write.
+// Two of three voters have acknowledged a write, and one of the two loses its disk. If the wiped node voted again as if nothing
+// had happened, it could help to elect the third voter, which never had the write.
 func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -117,9 +117,8 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 }
 
 // The Raft log is truncated, and then the power fails. Each acknowledged write must survive in the durable state or in the Raft
-// log. The first guard is that taking a snapshot flushes the state. That is not enough, because Raft's snapshot index includes
-// barrier entries, which the state never sees. The second guard is that the Raft log refuses to be truncated past the durable
-// state.
+// log. Two guards ensure this. First, taking a snapshot flushes the state. The flush is not enough, because Raft's snapshot index
+// includes barrier entries, which the state never sees. Second, the Raft log rejects any truncation past the durable state.
 func TestLogKeepsEntriesUntilStateIsFlushed(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

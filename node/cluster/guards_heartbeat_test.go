@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
-// disabled (guardOff). That run expects the failure which the guard prevents.
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard runs a test twice: first with the guard, and then
+// without it (guardOff). The second run expects the failure that the guard prevents.
 
 // A leader is writing an entry when it hears from a leader of the next term. The old leader must finish the write before it
 // becomes a follower. If it adopted the new term at once, it would continue as if it had been elected in that term.

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
-// disabled (guardOff). That run expects the failure which the guard prevents.
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard runs a test twice: first with the guard, and then
+// without it (guardOff). The second run expects the failure that the guard prevents.
 
 // applyIf returns the given hook if the first argument is true, and a no-op otherwise.
 func applyIf(on bool, change func(*Config)) func(*Config) {
@@ -33,8 +33,8 @@ func (f *fleet) mustMakeNoProgress(name string) {
 	}
 }
 
-// progress watches a cluster that should be stuck with the named node as its leader. It describes the progress that it sees
-// within stuckFor, or returns "" if there is none.
+// progress watches a cluster that should be stuck with the named node as its leader. If the cluster makes progress within
+// stuckFor, the result describes what happened. Otherwise the result is "".
 func (f *fleet) progress(name string) (why string) {
 	leader := f.server(name).node()
 	term := leader.raft.CurrentTerm()
@@ -108,9 +108,9 @@ func (f *fleet) mustExitAndBeReplaced(leader *node) {
 	f.mustHavePassports(other, p)
 }
 
-// If two AppendEntries requests to a follower may be in flight and the first is rejected, Raft's replication goroutine can block
-// forever. This happens if the goroutine sends a third request before it notices the rejection. If both the send and the
-// rejection are ready, the goroutine's select statement picks one at random.
+// Raft's replication goroutine can block forever if two AppendEntries requests to a follower may be in flight at once. It blocks
+// if the first request is rejected, and the goroutine sends a third request before it notices the rejection. If both the send and
+// the rejection are ready, the goroutine's select statement picks one at random.
 func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()

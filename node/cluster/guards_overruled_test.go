@@ -9,11 +9,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
-// disabled (guardOff). That run expects the failure which the guard prevents.
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard runs a test twice: first with the guard, and then
+// without it (guardOff). The second run expects the failure that the guard prevents.
 
-// A deposed leader deletes its uncommitted entries, because they conflict with the new leader's. Its disk fills up at that
-// moment, so the deletion succeeds but writing the new entries fails. The node must exit, and catch up after a restart.
+// A deposed leader deletes its uncommitted entries, because they conflict with the new leader's. The deposed leader's disk fills
+// up at that moment, so the deletion succeeds but writing the new entries fails. The node must exit, and catch up after a
+// restart.
 func TestDeposedLeaderRecoversFromFullDisk(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()

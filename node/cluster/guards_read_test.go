@@ -13,15 +13,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A guard is a safety check that this package adds to Raft. withAndWithoutGuard also runs a test with the guard
-// disabled (guardOff). That run expects the failure which the guard prevents.
+// A guard is a safety check that this package adds to Raft. withAndWithoutGuard runs a test twice: first with the guard, and then
+// without it (guardOff). The second run expects the failure that the guard prevents.
 
 // startDeposedLeader returns a cluster in which n1 believes for ten seconds that it leads, although another node has been
 // elected. The new leader has acknowledged an update of p that n1 lacks. Raft messages to n1 are held back, while other RPCs
 // between nodes pass.
 //
-// In production, a leader gets into this state when its process or machine resumes from a pause. The state lasts until the leader
-// notices that its lease has expired. Here n1 has a long lease instead.
+// In production, this happens to a leader whose process or machine resumes from a pause. It lasts until the leader notices that
+// its lease has expired. The test gives n1 a long lease instead of pausing it.
 //
 // beforeElection is called once Raft messages to n1 are held back, but before another node is elected. The "change" callback
 // modifies n1's configuration, usually to disable a guard.
@@ -79,8 +79,8 @@ func (n *node) pauseFollow(t *testing.T) (resume func()) {
 	return resume
 }
 
-// pendingTermQueries returns the voters to which the node has a term query in flight, to confirm its leadership. Each value is the
-// number of callers waiting for the next query to that voter.
+// pendingTermQueries returns a map with a key for each voter to which a term query is in flight. The node sends these queries to
+// confirm its leadership. Each value is the number of callers waiting for the next query to that voter.
 func (n *node) pendingTermQueries() map[string]int {
 	q := &n.reads.termQueries
 	q.mu.Lock()

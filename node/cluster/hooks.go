@@ -55,10 +55,10 @@ func (h storageHooks) Fail(why error) {
 // Replaced implements fsm.Node. It is called when a snapshot from the leader has been installed.
 func (h storageHooks) Replaced() { h.c.life.Go(h.stopAfterReply) }
 
-// stopAfterReply stops the node with fsm.ErrStateReplaced, so that the node's owner reopens it on the installed snapshot.
+// stopAfterReply stops the node with fsm.ErrStateReplaced, so that the node's owner reopens the node on the installed snapshot.
 //
-// It first lets Raft reply to the leader. Without the reply, the leader would keep sending the snapshot. This node would stop
-// each time, and never catch up.
+// Before stopping the node, it lets Raft reply to the leader. Without the reply, the leader would keep sending the snapshot. This
+// node would stop each time, and never catch up.
 func (h storageHooks) stopAfterReply() {
 	life := h.c.life
 	defer life.Fail(fsm.ErrStateReplaced)

@@ -16,8 +16,9 @@ import (
 	"github.com/dcann/dcann/node/startup"
 )
 
-// After a restore is killed at any stage, its directory is recognised as incomplete, and the restore can be repeated. Otherwise a
-// node might bootstrap a new registry there, or the directory might be unusable for both a start and a restore.
+// After a restore is killed at any stage, its directory is recognised as incomplete, and the restore can be repeated. If the
+// directory were not recognised, a node might bootstrap a new registry there, or both a start and a restore might refuse the
+// directory.
 func TestInterruptedRestoreCanBeRepeated(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, nil)

@@ -57,9 +57,9 @@ func (l *leadership) Leading() *lifecycle.LeaderTerm {
 	return term
 }
 
-// AppendTick appends a tick, and returns its index once it is applied. A tick is an entry without a client's command. The state
-// machine never reads a clock: its "registry time" is the time that the leader put into the last entry. A tick therefore advances
-// registry time, and triggers the work that has become due by then.
+// AppendTick appends a tick, and returns the tick's index once the tick is applied. A tick is an entry without a client's
+// command. The state machine never reads a clock: its "registry time" is the time that the leader put into the last entry. A tick
+// therefore advances registry time, and triggers the work that has become due by then.
 func (l *leadership) AppendTick(ctx context.Context) (index uint64, err error) {
 	return l.AppendOwn(ctx, state.TickProposal())
 }
@@ -190,9 +190,9 @@ func (l *leadership) ownFault() error {
 	return nil
 }
 
-// RetryUntilLeader calls the function, and repeats the call for up to Config.LeaderWait while it returns peerrpc.ErrNoLeader.
-// That wait covers an election, which takes about a second. No other error is retried, because only ErrNoLeader guarantees that
-// nothing was done.
+// RetryUntilLeader calls the given function. While the function returns peerrpc.ErrNoLeader, the call is repeated for up to
+// Config.LeaderWait. That wait covers an election, which takes about a second. No other error is retried, because only
+// ErrNoLeader guarantees that nothing was done.
 func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) error {
 	deadline := time.Now().Add(l.cfg.LeaderWait)
 	for {

@@ -6,8 +6,8 @@ import (
 )
 
 // With manual bootstrap, the nodes create a registry only while an operator requests it. In this test, the request is made at n1.
-// Without a request, a single wiped node still rejoins by itself, but three wiped nodes wait instead of bootstrapping a second
-// registry.
+// Without a request, a single wiped node still rejoins by itself. If all three nodes are wiped, they wait instead of
+// bootstrapping a second registry.
 func TestManualBootstrapHappensOnlyOnRequest(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var requested atomic.Bool

@@ -73,8 +73,8 @@ func TestJoinAddsVotersAndReplicas(t *testing.T) {
 	})
 }
 
-// The Raft configuration decides whether a node is a voter, not the node's settings. A voter that is configured as a replica
-// still appears as a voter in the overview, and refuses to start.
+// Whether a node is a voter depends on the Raft configuration, and not on the node's settings. A voter that is configured as a
+// replica still appears as a voter in the overview, and refuses to start.
 func TestVoterRefusesToStartIfConfiguredAsReplica(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
@@ -126,8 +126,8 @@ func TestJoinUpdatesMemberAddress(t *testing.T) {
 	})
 }
 
-// Nodes always reach a founder at the address in their own settings. A join that gives a founder a new address would have no
-// effect, so it is rejected.
+// Each node always takes a founder's address from the node's own settings. A request to join a founder at a new address would
+// therefore have no effect, and is rejected.
 func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -407,7 +407,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 	})
 }
 
-// Joining an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
+// A request to add an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
 // one relies on this before going on to the next disk.
 func TestMemberCannotBeAddedAgainWhileDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

@@ -143,8 +143,8 @@ func (n *memNet) setAdmits(admits func(at, from string) bool) {
 	n.admits = admits
 }
 
-// refuse breaks a node's connections, and makes that node and all others reject each other until setAdmits(nil). Unlike
-// n.isolate, it leaves no messages buffered in transit. It also clears all link faults.
+// refuse breaks a node's connections, and clears all link faults. That node and all others then reject each other, until the test
+// calls setAdmits(nil). Unlike n.isolate, this method leaves no messages buffered in transit.
 func (n *memNet) refuse(name string) {
 	n.setAdmits(func(at, from string) bool { return at != name && from != name })
 	n.mu.Lock()

@@ -184,8 +184,8 @@ func TestLeaderStopsSigningAfterWitnessReportsConflict(t *testing.T) {
 	})
 }
 
-// An operator's overrule lasts only until the witness cosigns again. A later objection from the same witness stops publishing
-// again. The loop's second iteration tests that.
+// If an operator overrules a witness, that decision lasts only until the witness cosigns again. After a later objection from the
+// same witness, the leader stops publishing again. The loop's second iteration tests that.
 func TestOperatorOverrideExpiresWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)

@@ -36,8 +36,9 @@ func (c *Cluster) withNetworkCause(err error) error {
 	return fmt.Errorf("%w; %s", err, why)
 }
 
-// networkCause explains to clients why this node cannot reach its leader or, if there is no leader, the voters. A local fault
-// takes precedence, since it makes the other nodes look faulty. The result is "" if no cause is known.
+// networkCause explains to clients why this node cannot reach its leader. If there is no leader, it explains why the voters are
+// unreachable. A local fault takes precedence, since such a fault makes the other nodes look faulty. The result is "" if no cause
+// is known.
 func (c *Cluster) networkCause() string {
 	leader := c.raft.LeaderName()
 	if leader == c.cfg.Name {
@@ -95,8 +96,8 @@ func (c *Cluster) IsLeaderless() bool {
 // each other. The text contains no host names or paths.
 func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
-// WasDroppedByRecovery reports whether this node is on the old side of a split brain. That is the case once a recovered node has
-// reported that this node was dropped during the recovery. Normally only a leader queries other nodes about this.
+// WasDroppedByRecovery reports whether this node is on the old side of a split brain. It returns true once a recovered node has
+// told this node that the recovery dropped it. Normally only a leader asks other nodes whether it was dropped.
 func (c *Cluster) WasDroppedByRecovery() bool { return c.others.WasDroppedByRecovery() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.

@@ -39,8 +39,9 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		f.makeLeader("n1")
 		n3 := f.server("n3").node()
 
-		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks that the errors of Ready,
-		// CheckBoundedRead and ReadIndex contain its first argument, and not its second.
+		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks the errors of Ready,
+		// CheckBoundedRead and ReadIndex. Each error must contain the argument "want", and must not contain the argument
+		// "unwanted".
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)

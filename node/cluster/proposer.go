@@ -24,9 +24,9 @@ const (
 // proposer packs the commands of many submitters into batches. Raft appends each batch in one step. Batching matters because an
 // append costs every node two fsyncs and a message. That overhead takes as much CPU time as applying several commands.
 //
-// A batch waits briefly for more commands if another batch is in flight, or if many writes wait for their signature check.
-// Otherwise it is sent at once. As a result, batches are small under a light load and large under a heavy one. At most
-// Config.Pipeline batches are in flight.
+// The proposer waits briefly for more commands if another batch is in flight, or if many writes are waiting for their signature
+// check. Otherwise it sends the batch at once. As a result, batches are small under a light load and large under a heavy one. At
+// most Config.Pipeline batches are in flight.
 type proposer struct {
 	cfg        *Config
 	life       *lifecycle.Lifetime
@@ -160,8 +160,8 @@ func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	return batch, nil
 }
 
-// send proposes a batch, and returns the number of its Raft entries. The caller has taken a slot, which is released when the
-// batch has its outcome.
+// send proposes a batch, and returns the number of Raft entries in the batch. The caller must have taken one of the slots that
+// limit the batches in flight. The slot is released once the batch's outcome is known.
 func (p *proposer) send(proposals []proposal) int {
 	term := p.leadership.Leading()
 	now, err := p.leadership.checkedTime()

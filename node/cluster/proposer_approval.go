@@ -9,8 +9,8 @@ import (
 // This file proposes approvals. An approval consists of an organisation's update and the status statement that accredits it. The
 // two must take effect atomically. "Approvals" in DESIGN.md gives the reason for each step.
 
-// sendApproval proposes an approval as an entry of its own. The caller has taken a slot, which is released when the entry has its
-// outcome. No other write is proposed until sendApproval returns.
+// sendApproval proposes an approval as an entry of its own. The caller must have taken one of the slots that limit the batches in
+// flight. The slot is released once the entry's outcome is known. No other write is proposed until sendApproval returns.
 func (p *proposer) sendApproval(pr proposal) {
 	if !p.awaitOtherBatches() {
 		<-p.slots

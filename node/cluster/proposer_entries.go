@@ -14,9 +14,9 @@ import (
 // This file divides a batch of commands into Raft entries.
 //
 // The Raft log is a Bolt file. Each append rewrites the last leaf of Bolt's B+tree. Bolt never splits a leaf of up to four keys,
-// however large the leaf is. If each batch were one entry, Bolt would write that entry four or five times. To avoid that, the
-// last four commands of a large batch each get an entry of their own. Only these small entries stay in the last leaf, and the
-// rest of the batch is written once.
+// however large the leaf is. If each batch were one entry, that entry would stay in the last leaf, and be written four or five
+// times. To avoid that, the last four commands of a large batch each get an entry of their own. Only these small entries stay in
+// the last leaf, and the rest of the batch is written once.
 const (
 	tailEntries = 4
 	// minSplitBatch is the smallest number of commands for which a batch is split. Splitting a smaller batch costs more than it

@@ -34,8 +34,8 @@ func (c *Cluster) logReachability() {
 	})
 }
 
-// logMember logs a change in a member's reachability. It takes the previous message about the member's outage, and returns the
-// current one. For a reachable member, the message is "".
+// logMember logs a change in a member's reachability. The argument "logged" is the previous message about the member's outage.
+// The result is the current message, or "" if the member is reachable.
 func (c *Cluster) logMember(member raft.Server, logged string) string {
 	name := string(member.ID)
 	lasted, err := c.others.OutageDuration(name)

@@ -35,8 +35,8 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 	})
 }
 
-// Linearizable reads share a round in which the leader confirms its leadership. A read must not join a round that has begun,
-// because that confirmation may be older than the read.
+// Linearizable reads share a round in which the leader confirms its leadership. A read must not join a round that has already
+// begun, because that round's confirmation may be older than the read.
 func TestReadDoesNotJoinLeadershipCheckInProgress(t *testing.T) {
 	t.Parallel()
 	r := newReadRounds()
@@ -93,8 +93,8 @@ func (c watchedContext) Done() <-chan struct{} {
 }
 
 // Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old state
-// have finished. A blocked reader could therefore keep a follower offline until it is so far behind that it needs another
-// snapshot.
+// have finished. A blocked reader could therefore keep a follower offline until the follower is so far behind that it needs
+// another snapshot.
 func TestWaitIndexFailsWhenClusterCloses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A leader with a wrong clock recovers from a failed transfer. If it tried only once, it would stay the leader and
-// refuse all writes, even after its clock was corrected.
+// A leader with a wrong clock retries a failed leadership transfer. If it tried only once, it would stay the leader and refuse
+// all writes, even after its clock was corrected.
 func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -57,8 +57,8 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 	})
 }
 
-// The leader's clock jumps between two clock comparisons with its peers. Registry time must not follow the jump. If it did, it
-// could never go back, and operations signed with a correct clock would be rejected.
+// The leader's clock jumps between two comparisons with the peers' clocks. Registry time must not follow the jump. Registry time
+// never goes back, so after such a jump, operations signed with a correct clock would be rejected.
 func TestRegistryTimeIgnoresJumpOfLeadersClock(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
@@ -102,8 +102,8 @@ func TestRegistryTimeIgnoresJumpOfLeadersClock(t *testing.T) {
 	}
 }
 
-// A leader has a wrong clock, and loses its leadership. Once the clock is corrected, the node must stop blaming it. Otherwise
-// every later write that fails for lack of a leader would report the wrong cause.
+// A leader has a wrong clock, and loses its leadership. Once the clock is corrected, the node's errors must stop naming the clock
+// as their cause. Otherwise every later write that fails for lack of a leader would report the wrong cause.
 func TestNodeStopsBlamingClockOnceItIsCorrected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

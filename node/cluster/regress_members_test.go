@@ -63,8 +63,8 @@ func longTimeouts(_ string, c *Config) {
 	c.LeaseTimeout = time.Second
 }
 
-// A wiped voter is readmitted only after its demotion to non-voter is committed. Otherwise the next leader might miss the
-// demotion, and count the votes of a node that has lost entries it acknowledged.
+// A wiped voter is readmitted only after its demotion to nonvoter is committed. Otherwise the next leader might miss the
+// demotion, and count the wiped node's votes, although that node has lost acknowledged entries.
 func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
@@ -309,8 +309,9 @@ func (a waitingContext) Done() <-chan struct{} {
 	return a.Context.Done()
 }
 
-// ReadmitAsNonvoter fails if the leader is deposed and re-elected while the call waits for its lock. If the call returned the
-// leader's earlier term, the admitted node could follow a deposed leader from one of the terms in between.
+// ReadmitAsNonvoter fails if the leader is deposed and re-elected while the call waits for its lock. Other nodes may have led
+// between the leader's two terms. If the call returned the earlier term, the admitted node could follow one of those deposed
+// leaders.
 func TestAdmissionFailsIfTermChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

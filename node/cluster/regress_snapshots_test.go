@@ -26,8 +26,8 @@ type stalledSender struct {
 	sender  string        // name of the stalled node; valid once the sender has stalled
 	giveUp  chan struct{} // closed to make the stalled send fail
 
-	// If this hook is set, the snapshot is delayed until the hook returns true. The sender's AppendEntries requests to that
-	// receiver are dropped for the rest of the term.
+	// If this hook is set, the snapshot is delayed until the hook returns true. The sender's AppendEntries requests to the
+	// snapshot's receiver are then dropped for the rest of the term.
 	ready func(receiver string) bool
 }
 

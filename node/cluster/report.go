@@ -113,8 +113,7 @@ func (f *follower) ownReport() report.Report {
 }
 
 // leaderSettings lists the optional, leader-only settings that this node has configured. A missing setting is not a fault in
-// itself. But the leader compares this list with its own list, and does not promote a nonvoter that lacks one of the leader's
-// settings.
+// itself. However, the leader does not promote a nonvoter that lacks one of the leader's own settings.
 func (f *follower) leaderSettings() []string {
 	var names []string
 	if f.cfg.LogSigner != nil {
@@ -141,8 +140,8 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, peerrpc.ErrDuplicateNode
 	}
 
-	// Store the report even if this leader may not propose yet. The leader must first compare its clock with the clocks of a
-	// majority, which it learns from these reports.
+	// Store the report even if this leader may not propose yet. Before it may propose, the leader must compare its clock with the
+	// clocks of a majority. These reports carry those clock readings.
 	f.health.Contacts.RecordIncomingCall(from)
 	f.retention.RecordIndexNeededByPeer(from, r.KeepFrom)
 	now := f.clocks.Instant()

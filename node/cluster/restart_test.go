@@ -101,8 +101,8 @@ func TestSnapshotMetadataMatchesAppliedState(t *testing.T) {
 	})
 }
 
-// raft.RecoverCluster passes a new configuration to the snapshot that it creates, and deletes the log. The snapshot then has the
-// only copy of that configuration, so closing the snapshot must store the configuration.
+// raft.RecoverCluster creates a snapshot with a new configuration, and deletes the log. The snapshot then has the only copy of
+// that configuration, so the configuration must be stored when the snapshot is closed.
 func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()

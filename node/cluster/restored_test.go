@@ -147,8 +147,8 @@ func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	}
 }
 
-// Each restored voter picks a random term. The test adds latency to the voter with the highest term, so that voter's votes arrive
-// after each election is decided. It deposes every leader unless the other voters have adopted its term.
+// Each restored voter picks a random term. The test adds latency to the voter with the highest term, so its votes arrive only
+// after each election is decided. Unless the other voters have adopted that term, the slow voter deposes every leader.
 func TestRestoredVotersElectStableLeaderDespiteLatency(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {
@@ -223,8 +223,8 @@ func (s *server) storedTerm() uint64 {
 	return term
 }
 
-// One member of a running registry is restored from a backup. It has lost the entries that it acknowledged since that backup, so
-// it must refuse to start rather than vote. Once it is wiped, it is readmitted.
+// One member of a running registry is restored from a backup. The member has lost the entries that it acknowledged since that
+// backup, so it must refuse to start rather than vote. After its data is wiped, the member is readmitted.
 func TestRestoredMemberCannotStartInLiveCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -127,8 +127,8 @@ func TestScrubKeepsEntriesForLaggingFollower(t *testing.T) {
 	})
 }
 
-// An open backup pins a snapshot that contains erased data. The erasure scrub's error must name that backup, and the snapshot
-// must be removed before the EraseWithin deadline.
+// An open backup pins a snapshot that contains erased data. The erasure scrub must fail with an error that names that backup. The
+// snapshot must be removed before the EraseWithin deadline.
 func TestErasureMeetsDeadlineDespiteUnfinishedBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 1, newNet(), nil, withScrubbing)
@@ -189,8 +189,8 @@ func TestErasureScrubWaitsForDiskSpaceAndWarns(t *testing.T) {
 	})
 }
 
-// Erasure scrubs keep the Raft log entries that follow a backup's index while the backup is open, and for a short time after it
-// is closed.
+// While a backup is open, erasure scrubs keep the Raft log entries that follow the backup's index. They also keep those entries
+// for a short time after the backup is closed.
 func TestScrubRetainsRaftEntriesDuringBackup(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, withScrubbing)

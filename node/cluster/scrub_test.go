@@ -105,8 +105,9 @@ func scrub(t *testing.T, n *node) {
 	}
 }
 
-// An erasure scrub rewrites the Raft log's file, and must also copy the key-value pairs in it (Raft's stable store). A node that
-// lost its restore record, for example, would look to its peers as if it had never been restored.
+// An erasure scrub rewrites the Raft log's file, and must also copy the file's key-value pairs (Raft's stable store). For
+// example, one pair is the restore record. Without that record, the node's peers would conclude that the node had never been
+// restored.
 func TestScrubPreservesMetadataInRaftLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

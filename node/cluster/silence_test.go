@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/node/peerrpc"
 )
 
-// If Raft cannot store a snapshot or rejects it, Raft drains the stream without a timeout. A snapshot of zeros cannot be stored,
-// and one with the unknown version 99 is rejected. If the sender stalls, the receiver must abort the stream. Otherwise the
-// receiver would apply no new writes.
+// If Raft cannot store a snapshot or rejects it, Raft drains the stream without a timeout. The test sends a snapshot of zeros,
+// which cannot be stored, and a snapshot with the unknown version 99, which is rejected. If the sender stalls, the receiver must
+// abort the stream. Otherwise the receiver would apply no new writes.
 func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 	t.Parallel()
 	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {

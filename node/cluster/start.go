@@ -76,13 +76,13 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 // Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running. CheckBoundedRead then
 // reports when the node can serve bounded reads.
 //
-// If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. With cfg.Net, Open waits
-// until the node can bootstrap a cluster together with cfg.Nodes, or is admitted to an existing one. Meanwhile it calls
+// If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. If cfg.Net is set, Open waits
+// until the node can bootstrap a cluster together with cfg.Nodes, or is admitted to an existing cluster. Meanwhile Open calls
 // cfg.OnWait with the reason for the wait. If the Raft log and the state do not belong together, Open returns an error that says
 // why, and what to do. ctx bounds only the startup.
 //
-// stateDir is the directory of st. If a snapshot from another node is installed in stateDir, Done is closed and Err is
-// fsm.ErrStateReplaced. The caller must then close the Cluster and the Store, and open both again.
+// stateDir is the directory of st. If a snapshot from another node is installed in stateDir, the Done channel is closed and Err
+// returns fsm.ErrStateReplaced. The caller must then close the Cluster and the Store, and open both again.
 func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, log *slog.Logger) (*Cluster, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err

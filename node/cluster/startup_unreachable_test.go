@@ -113,8 +113,8 @@ func TestNewNodeDiscoversLeaderThroughFollowers(t *testing.T) {
 	})
 }
 
-// A node is down while a new member joins. After its restart, the node must follow that member if the member leads. If the node
-// kept rejecting the unknown member's connections, the node could never catch up.
+// A node is down while a new member joins. If the new member becomes the leader, the restarted node must follow it. A node that
+// kept rejecting connections from the unknown member could never catch up.
 func TestRestartedNodeAcceptsNewMemberAsLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

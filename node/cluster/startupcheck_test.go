@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but must still count toward a
-// majority with n1. Otherwise no leader could be elected.
+// At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but n1 and n3 together must still
+// count as a majority. Otherwise no leader could be elected.
 func TestEmptyFounderCountsTowardsStartupQuorum(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
@@ -92,8 +92,8 @@ func TestRecoveringNodeSurvivesHelloFromPeer(t *testing.T) {
 	})
 }
 
-// The startup check takes the registry ID and the voter list from the running node. If a peer that is not in that list belongs to
-// another registry, the check only logs the mismatch, and passes.
+// The startup check takes the registry ID and the voter list from the running node. Here a peer belongs to another registry, but
+// is not in the voter list. The check must only log the mismatch, and pass.
 func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -171,11 +171,12 @@ func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 // Ready joins the errors of NotReadyReasons into one. It returns nil if the node is ready.
 func (c *Cluster) Ready() error { return readiness.JoinProblems(c.NotReadyReasons()) }
 
-// NotReadyReasons returns nil if this node is ready for requests: it can serve bounded reads, and no write to its Raft log hangs.
-// Otherwise it returns the main reason first, followed by the node's other faults. The messages are safe to show to anyone.
+// NotReadyReasons returns nil if this node is ready for requests. Ready means that the node can serve bounded reads, and that no
+// write to its Raft log hangs. If the node is not ready, the result has the main reason first, followed by the node's other
+// faults. The messages are safe to show to anyone.
 //
-// A node is not ready when it has just started, is partitioned, applies too slowly, suspects its clock, has a damaged file or is
-// no longer a member. An unhealthy node stays ready as long as it can serve reads, so that its clients can still read.
+// A node is not ready when it has just started, is partitioned, applies entries too slowly, suspects its clock, has a damaged
+// file or is no longer a member. An unhealthy node stays ready as long as it can serve reads, so that its clients can still read.
 func (c *Cluster) NotReadyReasons() []error {
 	if c.self.IsRemoved() {
 		return []error{c.self.RemovedError()}
@@ -223,8 +224,8 @@ func (c *Cluster) checkServesReads() error {
 	return c.freshness.checkBounded()
 }
 
-// startupCheckPendingError returns the error of a node that has just started. Such a node waits for a majority to confirm that
-// the node's data were not rolled back (membership.StartupCheck).
+// startupCheckPendingError returns the error that a node reports just after its start. The node is then waiting for a majority to
+// confirm that the node's data were not rolled back (membership.StartupCheck).
 func (c *Cluster) startupCheckPendingError() error {
 	voters := "the voters"
 	if names := startup.VoterNames(c.data.Members()); len(names) > 0 {

@@ -67,8 +67,8 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 	})
 }
 
-// n1 is recovered with a last entry that conflicts with the entry of the lost majority. Readers may already have seen the
-// majority's entry at that position, so the recovery must begin a new timeline.
+// n1 is recovered. Its last entry conflicts with the entry that the lost majority had at the same position. Readers may already
+// have seen the majority's entry, so the recovery must begin a new timeline.
 func TestRecoveryBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

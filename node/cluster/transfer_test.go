@@ -163,8 +163,9 @@ func TestOneAppendEntriesRequestCanCarry64Batches(t *testing.T) {
 	}
 }
 
-// A leader that missed a reply resends the first entries after a snapshot. The entry that precedes them is no longer in any Raft
-// log, so the receiver must compare the request's first entry with its own log instead.
+// A leader that missed a reply resends the first entries after a snapshot. The receiver would normally check the entry that
+// precedes them, but no Raft log has that entry any more. The receiver must therefore compare the request's first entry with the
+// receiver's own log.
 func TestFollowerAcceptsResentEntriesAfterSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.FilteringTransport

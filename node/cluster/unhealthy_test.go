@@ -52,8 +52,8 @@ func TestLeaderStepsDownWhenNetworkDropsItsEntries(t *testing.T) {
 	})
 }
 
-// Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so the leader
-// creates no entries whose loss would reveal the fault. The leader must step down anyway.
+// Large calls to the leader are dropped, as with a broken path MTU. Forwarded writes never reach the leader, so it creates no
+// entries for them. The leader therefore cannot notice the fault through lost entries, but must step down anyway.
 func TestLeaderStepsDownWhenNetworkDropsLargeRPCs(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const mtu = 1400
@@ -268,8 +268,8 @@ func (run *scenarioRun) playShared() {
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
 
-	// The Raft term may change under these faults: some are detected only on the leader, and the others make Raft or the test
-	// itself change the leader.
+	// The Raft term may change under these faults. Some of them are detected only on the leader. With the others, either Raft or
+	// the test itself changes the leader.
 	moves := []*persistentFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
@@ -315,8 +315,8 @@ func (run *scenarioRun) tryCreate(name string) (p *passport, position uint64) {
 // mustWork requires a write to succeed within the limit. If "proved" is true, the write must also become provable. mustWork
 // returns how long the write and the proof took.
 //
-// It first waits a second, because a leader may need that long to detect its fault. The returned durations include that second,
-// unless the first attempt succeeds at once.
+// Before writing, mustWork waits a second, because a leader may need that long to detect its fault. If the first attempt succeeds
+// at once, the returned durations exclude that second. Otherwise they include it.
 func (run *scenarioRun) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	run.t.Helper()
 	const grace = health.ProbeInterval + 100*time.Millisecond

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxAttempts limits how often a write is validated and proposed. Validation takes no lock, so another write may change a record
-// between this write's validation and its Apply. Apply then rejects this write, and the write is validated again.
+// maxAttempts limits how often a write is validated and proposed. Validation takes no lock, so the record may change between a
+// write's validation and its Apply. Apply then rejects the write, and the write is validated again.
 const maxAttempts = 16
 
 // The writes type accepts clients' writes. The leader validates each write against its state, in the caller's goroutine and
@@ -119,8 +119,9 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 	// If the write can never be valid, reject it here, to spare the leader. A node without a policy skips this step, because it
 	// cannot validate anything yet.
 	//
-	// The result differs from the leader's in one harmless case: the write is a badly signed copy of a valid write, and this node
-	// has not applied the valid write yet. The leader would return the valid write's result, whereas this node returns an error.
+	// This node's result differs from the leader's in one harmless case. Suppose that a client sends a badly signed copy of a
+	// valid write, and this node has not applied the original yet. The leader would return the original's result, whereas this
+	// node returns an error.
 	if s.alwaysInvalid && w.state.Policy() != nil {
 		_, known, err := s.validate(w.clocks.Now())
 		if known != nil {
@@ -271,8 +272,8 @@ func (w *writes) Propose(ctx context.Context, term *lifecycle.LeaderTerm, p stat
 	return w.enqueueAndWait(ctx, term, p).err
 }
 
-// proposeDueTick proposes a tick, an entry without a client's command, if this node leads and scheduled work is due. The state
-// machine learns the time only from entries, so without a tick that work would wait for the next client's write.
+// proposeDueTick proposes a tick if this node leads and scheduled work is due. A tick is an entry without a client's command. The
+// state machine learns the time only from entries, so without a tick that work would wait for the next client's write.
 func (w *writes) proposeDueTick() {
 	term := w.leadership.Leading()
 	if term == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// corruptSignatures makes a leader append a chosen operation to its Raft log with a corrupt signature. The file at path holds a
-// mode, a space and the operation's text:
+// corruptSignatures makes a leader corrupt the signature of a chosen operation, and append the result to its Raft log. The file
+// at path holds a mode, a space and the operation's text. There are two modes:
 //
 //   - With "forge", the leader still applies the operation, like a leader that skips signature checks.
 //   - With "damage", the entry changes in the leader's memory after it was encoded.

@@ -41,8 +41,8 @@ func (a *appliedIndex) advance(index uint64) {
 	}
 }
 
-// wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once the quit channel is closed. Without that
-// channel, a closing node would hang: it applies no more entries, but waits for all callers to return.
+// wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once the quit channel is closed. A closing
+// node applies no more entries, but waits for all callers to return. Without the quit channel, the node would hang.
 func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	if a.load() >= index {
 		return nil

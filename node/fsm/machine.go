@@ -148,8 +148,8 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 }
 
 // Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, so r only
-// identifies the snapshot. Restore durably records the snapshot as the state to open next. The current state accepts no more
-// entries, and the node stops, so that it can be reopened on the new state.
+// identifies the snapshot. Restore durably records the snapshot as the state to open next. After that, the current state accepts
+// no more entries. The node stops, so that it can be reopened on the new state.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	err := m.snaps.install(unwrap(r))
 	err = errors.Join(err, r.Close())

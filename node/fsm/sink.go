@@ -58,9 +58,9 @@ func (s *sink) startReceiving() error {
 			"but this node has applied %d already", s.index, index)
 	}
 
-	// The snapshot's term is normally no higher than this node's, because Raft has adopted the term in the sender's request. But
+	// The snapshot's term is normally no higher than this node's, because Raft has adopted the term of the sender's request. But
 	// a deposed leader may apply its successor's entries, and then send a snapshot in a request that still carries the old term.
-	// Installing that snapshot would put the state's term above Raft's. At its next start, the node would conclude that its Raft
+	// Installing that snapshot would put the state's term above Raft's. At its next start, this node would conclude that its Raft
 	// log was rolled back.
 	if term, err := s.snaps.node.Term(); err != nil || s.term > term {
 		return errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+

@@ -36,8 +36,8 @@ type fakeNode struct {
 
 func (n fakeNode) Term() (uint64, error) { return n.term, nil }
 
-// Time that the receiver of a snapshot spends on its own disk does not count as a stall of the sender. Otherwise a node
-// with a slow disk would abort every transfer.
+// The receiver of a snapshot spends time writing to its own disk. That time does not count as a stall of the sender. If it did, a
+// node with a slow disk would abort every transfer.
 func TestSlowReceiverDiskIsNotMistakenForStalledSender(t *testing.T) {
 	t.Parallel()
 	fs := &slowFS{FS: vfs.NewMem(), reached: make(chan struct{}), open: make(chan struct{})}

@@ -46,9 +46,9 @@ type StateSnapshot struct {
 // Close removes the snapshot from the disk.
 func (s *StateSnapshot) Close() error { return s.cleanup() }
 
-// OpenStateSnapshot takes a snapshot of st, and fills in the rest of the header from that snapshot. The snapshot consists of
-// hard links, so it costs only a flush. The optional callback is called with the snapshot. If the callback fails,
-// OpenStateSnapshot removes the snapshot and returns the error.
+// OpenStateSnapshot takes a snapshot of st, and fills in the rest of the header from that snapshot. The snapshot consists of hard
+// links, so it costs only a flush. The optional callback is called with the snapshot. If the callback fails, OpenStateSnapshot
+// removes the snapshot and returns the error.
 func OpenStateSnapshot(st *state.Store, d *Dir, header archive.Header, checkSnapshot func(*state.Store) error) (*StateSnapshot, error) {
 	return OpenStateSnapshotContext(context.Background(), st, d, header, func(_ context.Context, snapshot *state.Store) error {
 		if checkSnapshot == nil {

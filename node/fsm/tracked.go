@@ -51,7 +51,8 @@ type trackedSnapshot struct {
 }
 
 // takeSnapshot hard-links the files of st into a new directory. The returned context is cancelled when the snapshot expires. The
-// caller must call removeSnapshot when it is done, and promptly after an expiry.
+// caller must call removeSnapshot once it has finished with the snapshot. If the snapshot expires first, the caller must do so
+// promptly.
 func (d *Dir) takeSnapshot(st *state.Store, purpose string) (*trackedSnapshot, context.Context, error) {
 	path := d.snapshotPath()
 	expiry, expire := context.WithCancelCause(context.Background())
@@ -104,8 +105,9 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 	return all
 }
 
-// ExpireSnapshots expires each snapshot that is older than maxAge and may hold data erased at or before the given Raft index. The
-// snapshot's reader gets an error, and the files are removed soon after. ExpireSnapshots returns the expired snapshots.
+// ExpireSnapshots expires a snapshot if it is older than maxAge and may hold erased data. Only erasures up to the Raft index
+// erasureIndex count. The snapshot's reader gets an error, and the files are removed soon after. ExpireSnapshots returns the
+// expired snapshots.
 //
 // It also retries failed removals, and returns their errors. d may be nil.
 func (d *Dir) ExpireSnapshots(erasureIndex uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {

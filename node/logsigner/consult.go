@@ -27,12 +27,13 @@ type LogConfirmationRequest struct {
 	Keys          []string         // note verifier keys that have signed the log
 	Log           StoredLog
 
-	// Empty is the signed checkpoint of size 0 (Signer.SignEmptyCheckpoint). A witness reports its size only in response to a checkpoint
-	// whose signature it accepts. Empty is sent if Published is "", or if the witness rejects Published's key.
+	// Empty is the signed checkpoint of size 0 (Signer.SignEmptyCheckpoint). A witness reports its latest size only in response
+	// to a checkpoint with a signature that the witness accepts. Empty is sent if Published is "", or if the witness rejects
+	// Published's key.
 	Empty string
 
-	// EndsInSeal reports whether the log ended in a seal when it had the given size. If not, no checkpoint of that size was ever
-	// signed. EndsInSeal can be nil.
+	// EndsInSeal reports whether the log ended in a seal when it had the given size. A false result means that no checkpoint of
+	// that size was ever signed. EndsInSeal can be nil.
 	EndsInSeal func(size int64) bool
 }
 
@@ -43,12 +44,12 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // all of a registry's disks were rolled back, this check detects the rollback before the registry signs a fork.
 //
 // If the trust file has two quorums, the first is always required. If either were enough, two signers could each satisfy a
-// different quorum. The first quorum's witnesses may have been rolled back together with the registry. The call therefore also
-// waits for the second quorum, as long as responsive witnesses can complete that quorum. Any witness can object.
+// different quorum. However, the first quorum's witnesses may have been rolled back together with the registry. The call
+// therefore also waits for the second quorum, unless too few of its witnesses are responsive. Any witness can object.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, this call and all later calls return
-// ErrWitnessAhead. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases
-// are recorded as objections. The caller must check ws.Objections before it signs.
+// ErrWitnessAhead. A witness may also claim a size that the log never signed, without presenting a checkpoint. That witness does
+// not count toward the quorum. Both cases are recorded as objections. The caller must check ws.Objections before it signs.
 func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogConfirmationRequest) error {
 	type answer struct {
 		name string
@@ -105,8 +106,8 @@ func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogCon
 	return nil
 }
 
-// CopyStateFrom copies the state that must survive a change of the witness list: any conflicting checkpoint that a witness has
-// presented, and the Retry-After pauses. The argument is the client that ws replaces, and can be nil.
+// CopyStateFrom copies the state that must survive a change of the witness list. That state consists of the Retry-After pauses,
+// and of any conflicting checkpoint that a witness has presented. oldClient is the client that ws replaces. It can be nil.
 func (ws *WitnessClient) CopyStateFrom(oldClient *WitnessClient) {
 	if oldClient == nil {
 		return
@@ -120,8 +121,9 @@ func (ws *WitnessClient) CopyStateFrom(oldClient *WitnessClient) {
 	}
 }
 
-// InitFromCheckpoint initializes the witnesses' state from the last published checkpoint, which another leader may have
-// collected. It treats that checkpoint's cosigners as working, and the other witnesses as down. Call it before the first request.
+// InitFromCheckpoint initializes the witnesses' state from the last published checkpoint. Another leader may have collected that
+// checkpoint's cosignatures. The witnesses that cosigned it are treated as working, and the others as down. Call
+// InitFromCheckpoint before the first request.
 func (ws *WitnessClient) InitFromCheckpoint(published proof.Checkpoint) {
 	for name, cosigned := range Cosigners(ws.trust, published) {
 		ws.states[name].secondQuorumTimeout.Store(0)
@@ -150,8 +152,9 @@ func (q LogConfirmationRequest) lacks(c proof.Checkpoint) (bool, error) {
 	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
 
-// consult queries one witness for its size. In parallel it reads the witness's monitoring endpoint, which serves the last
-// cosigned checkpoint. That endpoint is optional and may lag, so it can only raise an objection, and never confirms the log.
+// consult asks one witness for the log size that it has cosigned. In parallel, consult reads the witness's monitoring endpoint,
+// which serves the last cosigned checkpoint. That endpoint is optional and may lag. Its response can therefore raise an
+// objection, but never confirms the log.
 func (ws *WitnessClient) consult(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
 	latest := make(chan error, 1)
 	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })
@@ -216,8 +219,9 @@ func (ws *WitnessClient) fetchLatest(ctx context.Context, w proof.Witness, origi
 	return c, err == nil
 }
 
-// askSize finds out which size a witness has cosigned, and checks that size against the log. It submits an earlier checkpoint
-// with an old size of 0. A witness must respond to such a request with its actual size (status 409 in C2SP tlog-witness).
+// askSize finds out which log size a witness has cosigned, and checks that size against the log. It submits an earlier
+// checkpoint, and sets the request's "old size" to 0. A witness must respond to such a request with the size that it has actually
+// cosigned (status 409 in C2SP tlog-witness).
 func (ws *WitnessClient) askSize(ctx context.Context, w proof.Witness, q LogConfirmationRequest) (err error) {
 	for _, signed := range []string{q.Published, q.Empty} {
 		if signed == "" {
@@ -264,7 +268,8 @@ func (ws *WitnessClient) addObjection(w proof.Witness, origin string, size int64
 }
 
 // Objections returns the objections received so far. It may be called from any goroutine. An objection is valid only if this node
-// has been the leader throughout, because a later leader signs entries that this node does not have.
+// stayed the leader while the witness was queried. A later leader signs entries that this node does not have, so a witness's
+// checkpoint could wrongly seem to conflict.
 func (ws *WitnessClient) Objections() []Objection {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -58,9 +58,9 @@ func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge returns the union of two lists of objections, and modifies neither. For each log, witness and value of Proved, it keeps
-// only the objection with the latest generation and stage. As a result, nodes converge on the same objections, in whatever order
-// they exchange their lists.
+// merge returns the union of two lists of objections, and modifies neither. If several objections have the same log, witness and
+// value of Proved, merge keeps only the one with the latest generation and stage. As a result, nodes converge on the same
+// objections, in whatever order they exchange their lists.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
@@ -172,7 +172,7 @@ func (s *ObjectionStore) Add(newObjections ...Objection) error {
 }
 
 // Overrule dismisses a witness's unproved objection to a log, until that witness cosigns the log again. The error's kind is
-// NotFound if the witness has no objection, and Conflict if it has a proved one.
+// NotFound if the witness has no objection, and Conflict if the witness's objection is proved.
 func (s *ObjectionStore) Overrule(origin, witness string) error {
 	all := slices.DeleteFunc(s.ForOrigin(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
 	if len(all) == 0 {

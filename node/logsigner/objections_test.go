@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// An objection is a witness's claim that it has seen another history of the log. The operator can overrule it unless it comes
-// with a proof. Each step reopens the file, as after a restart.
+// An objection is a witness's claim that it has seen another history of the log. The operator can overrule an objection only if
+// the witness has given no proof. Each step reopens the file, as after a restart.
 func TestWitnessObjectionsSurviveRestartUntilOverruled(t *testing.T) {
 	t.Parallel()
 	n := &Signer{GuardPath: filepath.Join(t.TempDir(), "guard")}

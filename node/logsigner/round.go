@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums. The first consists of its own
-// witnesses, and the second of the root zone's witnesses (see proof.Trust.WithWitnessesOf). Some clients require the first and
-// others the second, but a checkpoint is published only once.
+// This file decides how long a checkpoint waits for cosignatures. A registry can have two quorums: the first consists of the
+// registry's own witnesses, and the second consists of the root zone's witnesses (see proof.Trust.WithWitnessesOf). Some clients
+// require the first quorum, and others require the second. A checkpoint is published only once, so it should satisfy both.
 
 // reportedAttempts is the number of failed requests after which a witness is considered down. A single failure may be just a
 // broken connection.
@@ -22,14 +22,15 @@ type CosigningRound struct {
 	trust      *proof.Trust
 	began      time.Time
 	awaited    map[string]bool // witnesses that were fast last time, and have not responded yet
-	// working holds how long the second quorum waits for each witness, measured from the round's start. The value is 0 for a
-	// witness that is down.
+	// The map "working" says, for each witness, how long to wait for its part in the second quorum. The time is measured from the
+	// round's start, and is 0 for a witness that is down.
 	working map[string]time.Duration
 	answers chan cosignature
 }
 
-// Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. A cosignature whose time is
-// more than proof.MaxSkew from the checkpoint's is included, but does not count. Call Wait only once.
+// Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. If a cosignature's time
+// differs from the checkpoint's time by more than proof.MaxSkew, the cosignature is included but does not count. Call Wait only
+// once.
 //
 // The call waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete
 // that quorum. An outage in the second quorum therefore does not delay clients that need only the first.

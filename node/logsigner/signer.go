@@ -2,12 +2,12 @@
 // root hash. Two signed checkpoints that contradict each other are permanent proof of a fork. To prevent that, a Signer records
 // each checkpoint in a guard file before it signs, and signs only checkpoints that extend the recorded one.
 //
-// Two safeguards come before the guard file: only entries that Raft has committed reach the log, and the leader compares its root
-// hash with a majority of the nodes (node/cluster).
+// Two other safeguards apply before the guard file. Only entries that Raft has committed reach the log, and the leader compares
+// its root hash with a majority of the nodes (node/cluster).
 //
-// If a node's whole disk is rolled back, the guard file is rolled back with it. A new leader therefore first asks the witnesses,
-// which are independent servers, what they have seen. It then has them cosign each checkpoint. [WitnessClient] sends these
-// requests, and [ObjectionStore] stores the witnesses' reports of a conflicting log.
+// If a node's whole disk is rolled back, the guard file is rolled back with it. A new leader therefore first asks the witnesses
+// what they have seen. The witnesses are independent servers. The leader then has them cosign each checkpoint. [WitnessClient]
+// sends these requests, and [ObjectionStore] stores the witnesses' reports of a conflicting log.
 package logsigner
 
 import (
@@ -137,8 +137,8 @@ type SignedCheckpointInfo struct {
 	ConfigIndex    uint64 `cbor:"3,keyasint"` // index of the Raft configuration at signing; 0 if unknown
 }
 
-// LastSignedCheckpoint returns the last checkpoint that this node has signed, and may be called from any goroutine. It returns
-// nil if the guard file cannot be read. Sign reports that error.
+// LastSignedCheckpoint returns the last checkpoint that this node has signed, and may be called from any goroutine. If the guard
+// file cannot be read, LastSignedCheckpoint returns nil, and leaves it to Sign to report the error.
 func (s *Signer) LastSignedCheckpoint() *SignedCheckpointInfo {
 	c, configIndex, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -19,9 +19,9 @@ import (
 )
 
 // This file collects cosignatures for the checkpoints of the registry's log. A witness cosigns a new checkpoint if a consistency
-// proof shows that the new checkpoint extends the last one that the witness cosigned. A request gives the size of that last
-// checkpoint as its "old size". An auditor is a witness that also checks the log's entries. The trust file lists witnesses and
-// auditors, and defines the quorum. If a rejection shows that a witness has seen another history, it is recorded as an objection.
+// proof shows that it extends the witness's last cosigned checkpoint. A request gives the size of that last checkpoint as its
+// "old size". An auditor is a witness that also checks the log's entries. The trust file lists witnesses and auditors, and
+// defines the quorum. If a rejection shows that a witness has seen another history, the rejection is recorded as an objection.
 
 // QuorumTimeout is how long a checkpoint waits for a quorum of cosignatures.
 const QuorumTimeout = 30 * time.Second
@@ -29,12 +29,13 @@ const QuorumTimeout = 30 * time.Second
 const (
 	maxWitnesses = 32 // this limit ensures that all cosignatures fit into proof.MaxCheckpoint
 
-	// stragglerWait is how long a checkpoint that has its quorum waits for more cosignatures, because a client may require those
-	// of slower witnesses. The checkpoint waits only for witnesses whose previous response took less than stragglerWait.
+	// stragglerWait is how long a checkpoint waits for more cosignatures once it has its quorum. A client may require the
+	// cosignatures of slower witnesses. The checkpoint waits only for witnesses whose previous response took less than
+	// stragglerWait.
 	stragglerWait = time.Second
 
-	// secondQuorumWait is how long a checkpoint that has the first of two quorums waits for each working witness of the second
-	// quorum. For a witness that is known to be slower, the wait is twice its last response time.
+	// secondQuorumWait is how long a checkpoint waits for each working witness of the second quorum, once the first quorum is
+	// met. For a witness that is known to be slower, the wait is twice that witness's last response time.
 	secondQuorumWait = 8 * time.Second
 
 	retryPause = 500 * time.Millisecond
@@ -260,8 +261,8 @@ func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Ch
 	}
 
 	// Extract the witness's signature line from its response. In a signed note, the signatures cover the text before the last
-	// empty line. A response that contains an empty line could therefore verify as a signature of some longer text. To exclude
-	// that, append the line directly to the checkpoint, and verify it a second time.
+	// empty line. If the response contains an empty line, its signature could therefore be valid for a text that is longer than
+	// the checkpoint. To rule that out, append only the signature line to the checkpoint, and verify the signature a second time.
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	s.line, s.at, ok = w.Cosignature(c.Note + line)
@@ -345,8 +346,8 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// Cosigners maps each witness's name to whether it has cosigned c in time. A signed checkpoint carries no time, so the caller
-// must set c.Time to the timestamp of the seal that is c's last leaf.
+// Cosigners maps each witness's name to whether that witness has cosigned c in time. A signed checkpoint carries no time, so the
+// caller must set c.Time. The correct value is the timestamp of c's last leaf, which is a seal.
 func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {

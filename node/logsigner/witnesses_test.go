@@ -225,8 +225,8 @@ func TestSlowWitnessIsNotAwaitedAfterQuorum(t *testing.T) {
 	})
 }
 
-// After status 429, a witness gets no requests until Retry-After has passed. The pause is capped, and an invalid header means the
-// default pause. The fake clock starts at midnight on 1 January 2000.
+// After status 429, a witness gets no requests until Retry-After has passed. The pause is capped. If the header is invalid, the
+// default pause applies. The fake clock starts at midnight on 1 January 2000.
 func TestRetryWaitsAsLongAsWitnessAsks(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{

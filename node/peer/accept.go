@@ -13,8 +13,8 @@ import (
 )
 
 // This file is the accepting side of a connection between two nodes. After the mutual TLS handshake, the dialler sends one byte
-// for the kind of connection: Raft, or calls (RPCs). This side replies with one byte, and hands the connection to the matching
-// layer. A layer is the net.Listener of Raft or of the HTTP server.
+// for the kind of connection: Raft, or calls (RPCs). The accepting side replies with one byte, and hands the connection to the
+// matching layer. A layer is the net.Listener of Raft or of the HTTP server.
 //
 // A link is the TCP connection beneath TLS. The number of unauthenticated links is limited, so a new link may evict an older one.
 

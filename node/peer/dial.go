@@ -27,8 +27,8 @@ const callIdleTimeout = 90 * time.Second
 // maxAnswerHeader is the maximum size of a response's HTTP header, in bytes.
 const maxAnswerHeader = 64 << 10
 
-// dial connects to the named node at hostport, and verifies its name. If an owner is given, closing that owner also closes the
-// connection. Every error names the node and the address.
+// dial connects to the named node at hostport, and verifies that node's name. If an owner is given, closing that owner also
+// closes the connection. Every error names the node and the address.
 func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
 	conn, err := m.connect(ctx, name, hostport, k, owner)
 	if err != nil {

@@ -18,8 +18,8 @@ const remoteDialMemory = 10 * time.Second
 var errLoopback = errors.New("this node listens for its peers only on a loopback address, which other machines cannot reach " +
 	"(/etc/hosts may map its host name to one): set node-listen to :PORT, and restart it")
 
-// CertificateExpiry returns when the node certificate in use expires, or its CA certificate if that is earlier. If Reload has
-// rejected a changed file, the previous certificate is still in use.
+// CertificateExpiry returns the expiry time of the node certificate in use, or that of its CA certificate, whichever is earlier.
+// If Reload has rejected a changed file, the previous certificate is still in use.
 func (m *Mesh) CertificateExpiry() time.Time { return m.identity.Load().firstToExpire.NotAfter }
 
 // Fault returns why the other nodes cannot connect to this one, if the cause is its certificate or its listener. It does no I/O.
@@ -62,8 +62,8 @@ func (id *identity) validity() (warning string, valid bool) {
 	return "the certificate of this node's authority (node-ca) " + warning + ": replace it, see dcann cluster renew --help", valid
 }
 
-// firstToExpire picks the verified chain that stays valid longest, and returns the certificate in it that expires first. If a
-// leaf and its CA expire together, it returns the CA certificate, because renewing the leaf would not help.
+// firstToExpire picks the verified chain that stays valid longest. From that chain, it returns the certificate that expires
+// first. If a leaf and its CA expire together, it returns the CA certificate, because renewing the leaf would not help.
 func firstToExpire(chains [][]*x509.Certificate) *x509.Certificate {
 	var latest *x509.Certificate
 	for _, chain := range chains {

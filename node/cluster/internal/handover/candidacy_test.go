@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// An unhealthy node delays its campaign so that a healthy node can win: by five election timeouts if it is impaired, and by eight
-// if it is unable to lead. The election timeout here is 2 s.
+// An unhealthy node delays its campaign so that a healthy node can win. An impaired node waits five election timeouts, and a node
+// that is unable to lead waits eight. The election timeout here is 2 s.
 func TestElectionDelayGrowsAsHealthWorsens(t *testing.T) {
 	t.Parallel()
 	for grade, want := range map[wire.Fitness]time.Duration{

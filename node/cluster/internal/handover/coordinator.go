@@ -33,8 +33,8 @@ func (c *LeadershipTransferrer) TransferToBest(ctx context.Context) error {
 	return c.transfer(ctx, func(candidate) error { return nil })
 }
 
-// TransferOnRequest transfers leadership at an operator's request, to the named voter or, if voterName is empty, to the healthiest
-// one. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
+// TransferOnRequest transfers leadership to the named voter, at an operator's request. If voterName is empty, it chooses the
+// healthiest voter. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
 func (c *LeadershipTransferrer) TransferOnRequest(ctx context.Context, voterName string) error {
 	ownRank := c.Health.Assess().AllFaults().Severity()
 	return c.transfer(ctx, requestedFilter(voterName, ownRank))
@@ -48,8 +48,8 @@ func (c *LeadershipTransferrer) transfer(ctx context.Context, accept filter) err
 	return c.TransferTo(successor)
 }
 
-// findSuccessor returns the name of the next leader. If an acceptable voter exists but has not caught up, it keeps polling for up
-// to CatchUpTimeout. Writes continue meanwhile.
+// findSuccessor returns the name of the next leader. If an acceptable voter exists but has not caught up, findSuccessor keeps
+// polling for up to CatchUpTimeout. Writes continue meanwhile.
 func (c *LeadershipTransferrer) findSuccessor(ctx context.Context, accept filter) (string, error) {
 	commit := c.Raft.CommitIndex()
 	started := time.Now()

@@ -15,8 +15,8 @@ import (
 )
 
 // stepDownDelay is how long another voter must have been healthier before the leader steps down. A fault may hit all nodes at
-// once, and the leader may merely be the first to notice. The delay gives the other voter two rounds of health probes to notice
-// the fault too, so that leadership does not move needlessly.
+// once, and the leader may merely be the first to notice. The delay covers two rounds of health probes, in which the other voter
+// can notice the fault too. Leadership then does not move needlessly.
 const stepDownDelay = 2*health.ProbeInterval + health.ProbeInterval/4
 
 // action is what an unhealthy leader does after a poll.
@@ -55,11 +55,11 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 }
 
 // electionHelps reports whether a leader that has found no successor should stop its heartbeats to force an election. An election
-// helps if the leader is unable to lead while a majority is healthy, because the leader's own fault may prevent the healthy
-// voters from catching up.
+// helps if the leader is unable to lead while a majority is healthy. In that case, the leader's own fault may be what prevents
+// the healthy voters from catching up.
 //
-// The same node may win that election. To avoid an endless series of elections, the caller then sets minCommit above the commit
-// index. As a result, the node forces another election only after a new entry has been committed.
+// The unhealthy leader may win that election again. To avoid an endless series of elections, the caller sets minCommit above the
+// commit index when it forces one. As a result, the node forces another election only after a new entry has been committed.
 func electionHelps(faults health.Faults, poll pollResult, commit, minCommit uint64) bool {
 	return faults.OverallFitness() == wire.Unable && poll.healthyMajority() && commit >= minCommit
 }

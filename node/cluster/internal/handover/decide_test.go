@@ -22,9 +22,9 @@ func pollOf(voters int, answers ...health.Faults) pollResult {
 	return poll
 }
 
-// A leader with a fault transfers leadership if a healthier voter responds. Otherwise, if the leader is cut off from the
-// majority, it stops its heartbeats once to force an election. Both actions wait for stepDownDelay, unless the leader's clock is
-// wrong.
+// A leader with a fault transfers leadership if a healthier voter responds. If none responds and the leader is cut off from the
+// majority, the leader stops its heartbeats once to force an election. It waits for stepDownDelay before either action, unless
+// its clock is wrong.
 func TestUnhealthyLeaderDecidesWhenToStepDown(t *testing.T) {
 	t.Parallel()
 	slow := faultOf(wire.AbilityStore, wire.Impaired)

@@ -14,8 +14,8 @@ import (
 )
 
 // EarlyElection shortens failover when the leader's process is gone. If the leader refuses connections, EarlyElection starts an
-// election as soon as the lease has expired, without Raft's random delay. That delay normally prevents split votes, so
-// EarlyElection picks a single candidate during the pre-vote instead. See node/cluster/DESIGN.md, "A leader whose process is
+// election as soon as the lease has expired, without Raft's random delay. That delay normally prevents split votes. EarlyElection
+// prevents them instead by picking a single candidate during the pre-vote. See node/cluster/DESIGN.md, "A leader whose process is
 // gone".
 //
 // Only one goroutine may call ShortenTimeoutIfLeaderIsGone. The other methods are safe for concurrent use.
@@ -106,10 +106,10 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // RequestPreVote uses the callback to request a voter's pre-vote for the given term, and returns the result that Raft should
 // count.
 //
-// A voter rejects pre-votes until it too has timed out on the leader. Raft would retry only after an election timeout. During a
-// campaign, RequestPreVote retries as soon as the voter sends its own pre-vote request, which shows that the voter has timed out.
-// An unhealthy voter sends no such request, so RequestPreVote also retries once after a pause that is longer than the heartbeat
-// interval.
+// A voter rejects pre-votes until it too has timed out on the leader. After a rejection, Raft would retry only after an election
+// timeout. During a campaign, RequestPreVote retries as soon as the voter sends its own pre-vote request, which shows that the
+// voter has timed out. An unhealthy voter sends no such request. RequestPreVote therefore also retries once after a pause, which
+// is longer than the heartbeat interval.
 func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {
@@ -139,7 +139,7 @@ func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send fu
 
 // RefusePreVote rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
 // request makes this node withdraw, unless this node's election has already begun. The stronger node is the one with the more
-// up-to-date Raft log. If the logs are equal, it is the node whose name sorts first.
+// up-to-date Raft log. If the logs are equal, the node whose name sorts first is the stronger one.
 func (e *EarlyElection) RefusePreVote(rpc raft.RPC) bool {
 	request, ok := rpc.Command.(*raft.RequestPreVoteRequest)
 	if !ok {

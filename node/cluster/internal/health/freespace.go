@@ -57,8 +57,8 @@ func (f *FreeSpaceGuard) floor(priority WritePriority) uint64 {
 	return f.reserve
 }
 
-// Check returns an error of kind Unavailable if there is too little free space for a write of this priority. It measures at most
-// once a second. While one call measures, concurrent calls use the previous measurement.
+// Check returns an error of kind Unavailable if there is too little free space for a write of this priority. Check measures the
+// free space at most once a second. While one call is measuring, concurrent calls use the previous measurement.
 func (f *FreeSpaceGuard) Check(priority WritePriority) error {
 	now := int64(clock.SinceStart())
 	measuredAt := f.measuredAt.Load()

@@ -15,8 +15,9 @@ func (i ClockReading) WallClockOffset() time.Duration {
 	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
 }
 
-// Since returns the time elapsed from an earlier instant to i, using whichever clock shows more. If the wall clock was set
-// forward, the result is too long. That errs on the safe side, because data then seems older than it is.
+// Since returns the time elapsed from an earlier reading to this one. It uses the monotonic clock or the wall clock, whichever
+// has advanced more. If the wall clock was set forward, the result is too long. That errs on the safe side, because data then
+// seems older than it is.
 func (i ClockReading) Since(earlier ClockReading) time.Duration {
 	return max(i.Monotonic-earlier.Monotonic, i.Wall.Sub(earlier.Wall), 0)
 }

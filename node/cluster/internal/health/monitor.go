@@ -62,8 +62,8 @@ type Monitor struct {
 // Results returns the latest result of every check. Each check tests one ability that a leader needs. The check's grade says
 // whether a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
 //
-// Most failures linger: the node stays impaired for a few seconds after they clear, because one good probe does not prove that
-// the fault is over. Clock and backlog failures do not linger, because they are measured directly.
+// Most failures linger: after such a failure clears, the node stays impaired for a few seconds, because one good probe does not
+// prove that the fault is over. Clock and backlog failures do not linger, because they are measured directly.
 func (m *Monitor) Results() []Result {
 	return []Result{
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Contacts.Fault(), lingers: true},
@@ -116,9 +116,10 @@ func (m *Monitor) Run() {
 		m.Replication.Sample()
 
 		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice.
-		// The exception is a clock fault that this loop has already logged, such as an offset from the other nodes. Omitting that
-		// fault would log a false recovery.
-		// Check the backlog both before and after Assess, because it can clear while Assess runs.
+		// Keep the fault if this loop has already logged it, as happens with an offset from the other nodes. Without that fault,
+		// the loop would wrongly log a recovery.
+		//
+		// Check the backlog both before and after Assess, because the backlog can clear while Assess runs.
 		behind := m.Backlog.Fault() != nil
 		faults := m.Assess().AllFaults()
 		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {

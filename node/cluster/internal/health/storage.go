@@ -74,8 +74,8 @@ func (s *StorageCheck) sample() {
 	s.lastProgress = progress
 }
 
-// hasUnappliedCommand reports whether a committed command waits for the state machine. Comparing the indexes is not enough,
-// because the state machine never sees the no-op entry of a new leader.
+// hasUnappliedCommand reports whether a committed command is waiting to be applied. Comparing the commit index with the applied
+// index is not enough, because the state machine never sees the no-op entry of a new leader.
 func (s *StorageCheck) hasUnappliedCommand() bool {
 	commit := s.Raft.CommitIndex()
 	if s.Machine.IsApplying() {
@@ -143,11 +143,12 @@ func (s *StorageCheck) slowFor() time.Duration {
 	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
 }
 
-// DiskExhausted reports whether the disk has no room for even one entry. If such a node became the leader, it would be deposed at
-// its first append.
+// DiskExhausted reports whether the disk has no room for even one entry. If a node with such a disk became the leader, it would
+// be deposed at its first append.
 //
-// The result becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.Full alone
-// is not enough, because it describes only the last write. A small write, such as a new term, can succeed on a full disk.
+// The result becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.IsDiskFull
+// alone is not enough, because it describes only the last write. A small write, such as storing a new term, can succeed on a full
+// disk.
 func (s *StorageCheck) DiskExhausted() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.LastFreeBytes() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
@@ -164,8 +165,8 @@ type snapshotRefusal struct {
 // refusalLasts is how long a rejected snapshot is reported as a fault. The leader repeats its offer within this time.
 const refusalLasts = 15 * time.Second
 
-// CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size next to the current state. The node then
-// cannot catch up, so the error is also reported as a health fault.
+// CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size in addition to the current state. The node
+// then cannot catch up, so the error is also reported as a health fault.
 func (s *StorageCheck) CheckRoomForSnapshot(dir string, size uint64) error {
 	needed := size + fsm.SnapshotMinFreeBytes
 	free, err := s.Space.disk.Free(dir)

@@ -14,7 +14,7 @@ const LeaderPollInterval = 20 * time.Millisecond
 // Raft is a handle to a raft.Raft that may not have started yet.
 //
 // The node's Raft log, state machine and transport need the Raft instance, but raft.NewRaft takes them as arguments and calls
-// them before it returns. This handle breaks that cycle. Code that Raft itself calls must check Started before it uses the
+// them before it returns. This handle breaks that cycle. Code that is called by Raft must check HasStarted before using the
 // instance.
 type Raft struct {
 	*raft.Raft

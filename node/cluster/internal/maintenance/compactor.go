@@ -73,9 +73,9 @@ func (c *RaftLogCompactor) trimIfDue() {
 	_ = c.trim(keep)                                // after an error, the next call tries again
 }
 
-// trim deletes the oldest entries of the Raft log, and keeps the given number. If the entries to delete are already durable in
-// the state, as they usually are, trim takes no snapshot. A snapshot would flush a partly filled memtable, and small flushes
-// cause more compactions.
+// trim deletes the oldest entries of the Raft log, and keeps the given number of entries. The entries to delete are usually
+// already durable in the state, and trim then takes no snapshot. A snapshot would flush a partly filled memtable, and small
+// flushes cause more compactions.
 //
 // Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
 func (c *RaftLogCompactor) trim(keep uint64) error {
@@ -95,8 +95,8 @@ func (c *RaftLogCompactor) trim(keep uint64) error {
 	return c.Log.DeleteRange(first, through)
 }
 
-// Truncate deletes the oldest entries of the Raft log, and keeps the given number, but at least one. It makes Raft take a
-// snapshot, which flushes the state before any entry is deleted. The caller holds CompactionLock.
+// Truncate deletes the oldest entries of the Raft log. It keeps entriesToKeep entries, and always at least one. It makes Raft
+// take a snapshot, which flushes the state before any entry is deleted. The caller must hold CompactionLock.
 func (c *RaftLogCompactor) Truncate(entriesToKeep uint64) error {
 	if err := c.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.TrailingLogs = max(entriesToKeep, 1) }); err != nil {
 		return err
@@ -106,8 +106,8 @@ func (c *RaftLogCompactor) Truncate(entriesToKeep uint64) error {
 	return c.Life.AwaitFuture(context.Background(), future)
 }
 
-// truncateThrough deletes exactly the entries up to and including index. It first flushes the state if those entries are not yet
-// durable there. The caller holds CompactionLock.
+// truncateThrough deletes exactly the entries up to and including index. If those entries are not yet durable in the state, it
+// first flushes the state. The caller must hold CompactionLock.
 func (c *RaftLogCompactor) truncateThrough(index uint64) error {
 	first, last, err := c.Log.Bounds()
 	if err != nil || last == 0 || first > index {
@@ -129,8 +129,9 @@ func (c *RaftLogCompactor) truncateThrough(index uint64) error {
 	return c.Log.DeleteRange(first, index)
 }
 
-// verifyLog reads the whole Raft log. If an entry is damaged, verifyLog deletes that entry and all earlier ones, because this
-// node could not send it to a follower. It returns an error even if that repair works, so that the operator checks the disk.
+// verifyLog reads the whole Raft log. If an entry is damaged, this node could not send it to a follower, so verifyLog deletes
+// that entry and all earlier ones. verifyLog returns an error even if the deletion succeeds, so that the operator checks the
+// disk.
 func (c *RaftLogCompactor) verifyLog(ctx context.Context) error {
 	damaged, err := c.Log.ScanForCorruption(ctx)
 	if err != nil || damaged == 0 {
@@ -165,8 +166,9 @@ func (c *RaftLogCompactor) Run() {
 	})
 }
 
-// ShrinkRaftLogFile rewrites the Raft log's file if its free pages make appends expensive, as happens after the log has been far
-// over its limit. It does nothing if the copy would leave less than MinFree on the disk.
+// ShrinkRaftLogFile rewrites the Raft log's file if the file's free pages make appends expensive. That happens after the log has
+// been far over its size limit. ShrinkRaftLogFile does nothing if the new copy of the file would leave less than MinFree on the
+// disk.
 func (c *RaftLogCompactor) ShrinkRaftLogFile() error {
 	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.SizeBytes()) {
 		return nil

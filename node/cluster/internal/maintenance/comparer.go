@@ -53,8 +53,8 @@ func (c *StateComparer) Run() {
 
 // CompareOnce compares the states of all members at the index that this node has applied.
 //
-// A node that differs from a majority of the voters is wrong, and is stopped, even if it is the leader. If no majority agrees,
-// as in a cluster of two, it is unknown which state is right. Then all nodes keep running, and the difference is logged.
+// A node that differs from a majority of the voters is wrong, and is stopped, even if it is the leader. If no majority agrees, as
+// when the two nodes of a cluster differ, the right state is unknown. Then all nodes keep running, and the difference is logged.
 func (c *StateComparer) CompareOnce(ctx context.Context) {
 	index := c.Hasher.applied()
 	members := c.Raft.Members().Servers

@@ -19,7 +19,8 @@ type freelistCost struct {
 }
 
 // isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. That happens under light
-// load only, because a heavy load reuses the free pages sooner. The first argument is the total number of appends so far.
+// load only, because under heavy load Bolt reuses the free pages sooner. The first argument is the total number of appends so
+// far.
 func (f *freelistCost) isRewriteDue(appends uint64, freeBytes, logBytes int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

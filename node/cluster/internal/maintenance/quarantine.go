@@ -25,7 +25,8 @@ func (q *Quarantine) StopAndBlockRestart(reason error) {
 	q.Life.Fail(errors.Join(reason, markErr))
 }
 
-// StopIfStateIsDamaged calls StopAndBlockRestart if the state store has found a damaged file, and reports whether it did.
+// StopIfStateIsDamaged calls StopAndBlockRestart if the state store has found a damaged file. The result is true if it stopped
+// the node.
 //
 // A sole voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests that
 // need the damaged file, and serves all others.

@@ -9,9 +9,10 @@ import (
 // receiver needs all entries from its snapshot's index on. Without those entries, the receiver would need one snapshot after
 // another.
 //
-// Only the sender knows of a transfer, and leadership may change before the transfer ends. Each node therefore reports its
-// LowestIndexNeededLocally to the leader. The leader's replies pass the lowest index on to all nodes (RecordIndexNeededByPeer).
-// An index of 0 means that no entries are needed. RaftLogRetention is safe for concurrent use.
+// Only the snapshot's sender knows that a snapshot is being sent, and leadership may change before the snapshot has arrived. Each
+// node therefore reports its LowestIndexNeededLocally to the leader. In its replies, the leader sends the lowest of these indexes
+// to all nodes (RecordIndexNeededByPeer). An index of 0 means that no entries are needed. RaftLogRetention is safe for concurrent
+// use.
 type RaftLogRetention struct {
 	ProgressTimeout time.Duration            // how long a receiver may make no progress once its snapshot has been sent
 	Applied         func() uint64            // returns this node's applied index

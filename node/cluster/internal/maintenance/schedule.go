@@ -5,10 +5,11 @@ import (
 	"time"
 )
 
-// ScrubSchedule divides the erasure deadline among the stages of an erasure scrub. Each stage may take a share of Deadline:
+// ScrubSchedule divides the erasure deadline among the stages of an erasure scrub. Each stage may take the fraction of Deadline
+// that is given in parentheses:
 //   - In the state's tables, an erasure waits for the next pass to start (1/3), for that pass to end (1/6), and for older
 //     snapshots to be released (1/3).
-//   - In the Raft log, it waits for snapshot receivers to catch up (2/3), and for the next rewrite (1/6).
+//   - In the Raft log, an erasure waits for snapshot receivers to catch up (2/3), and for the next rewrite (1/6).
 //
 // In both cases, the remaining 1/6 is slack.
 type ScrubSchedule struct {

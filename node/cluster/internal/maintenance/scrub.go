@@ -1,8 +1,8 @@
 package maintenance
 
-// This file removes erased data from a node's directory. An erasure deletes a record from the state, but its bytes remain in
-// three places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. Each place is clean up to
-// some Raft index, and the node is clean up to the lowest of the three indexes.
+// This file removes erased data from a node's directory. An erasure deletes a record from the state, but the record's bytes
+// remain in three places: the state's older tables (scrub_tables.go), the Raft log (scrub_log.go), and snapshots. Each place is
+// clean up to some Raft index, and the node is clean up to the lowest of the three indexes.
 
 import (
 	"context"
@@ -210,7 +210,7 @@ func (s *Scrubber) isQueued(index uint64) bool {
 }
 
 // OldestUnscrubbedErasureAge returns the age of the oldest erasure whose data is still in a file, or 0 if there is none. If the
-// erasure's time is unknown or in the future, its age is measured from when this process first saw it.
+// erasure's time is unknown or in the future, the age is measured from the moment when this process first saw the erasure.
 func (s *Scrubber) OldestUnscrubbedErasureAge() time.Duration {
 	clean := s.isClean()
 	index, at, _ := s.State.OldestQueuedErasure() // on error, the time is 0, which means unknown

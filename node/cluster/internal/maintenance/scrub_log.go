@@ -26,8 +26,8 @@ type logScrub struct {
 }
 
 // minAge returns the age at which Raft entries may be removed: the usual age, plus the duration of any recent backup. The extra
-// time is for the first change file after a backup. That file needs all entries since the backup's snapshot, but is written only
-// once the backup is complete.
+// time keeps the entries for the first change file after a backup. That file is written only once the backup is complete, but
+// needs all entries since the backup's snapshot.
 func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	for _, snapshot := range s.StateDir.Snapshots() {
 		if snapshot.IsBackup() {
@@ -46,8 +46,8 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	return min(s.logRetention()+longest, s.maxHold())
 }
 
-// scrubOldEntries removes the entries that replication no longer needs, if the Raft log's file holds erased data. Followers keep
-// the newer entries just as the leader does, because any voter may become the leader.
+// scrubOldEntries acts only if the Raft log's file holds erased data. It then removes the entries that replication no longer
+// needs. Followers keep the newer entries just as the leader does, because any voter may become the leader.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
 	if s.State.LastErasureIndex() <= s.logCleanIndex() {

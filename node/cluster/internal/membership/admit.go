@@ -17,11 +17,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ReadmitAsNonvoter lets a member run Raft although its data are missing or outdated. It works only on the leader. processID
-// identifies the calling process, and tells apart two processes that use the same node name.
+// ReadmitAsNonvoter lets a member run Raft although the member's data are missing or outdated. Only the leader can readmit a
+// member. processID identifies the calling process, and tells apart two processes that use the same node name.
 //
-// The member is first demoted to a nonvoter, because it may have lost entries that it acknowledged. Its vote could otherwise
-// elect a leader that lacks those entries. The autopilot promotes the member again when it has caught up.
+// The member is first demoted to a nonvoter, because it may have lost entries that it acknowledged. As a voter, it could elect a
+// leader that lacks those entries. The autopilot promotes the member again once the member has caught up.
 func (c *Changer) ReadmitAsNonvoter(ctx context.Context, nodeName string, processID uint64) (startup.AdmitReply, error) {
 	term := c.Leader.Leading()
 	if term == nil {
@@ -102,8 +102,8 @@ func notMemberError(name string) error {
 // admitReply builds the reply for an admitted member.
 //
 // The reply tells the member in which term to start, and the member ignores leaders of earlier terms. admitReply fails if the
-// admission began in a term that is now over, even if this node leads again. Other nodes may have led in between, and a member
-// that started in the old term would accept their delayed messages.
+// admission began in a term that is now over, even if this node leads again. Other nodes may have led between this node's two
+// terms. A member that started in the old term would accept delayed messages from those nodes.
 func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (startup.AdmitReply, error) {
 	if c.Leader.Leading() != term {
 		return startup.AdmitReply{}, peerrpc.ErrNoLeader

@@ -159,7 +159,8 @@ func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.S
 }
 
 // lastResume returns when this node began to lead, or last resumed from a long process pause. A paused leader receives no
-// reports, so earlier silence must not count against a member. A pause shows as a gap between two calls.
+// reports, so a member's silence before that time must not count against the member. A long gap between two calls of lastResume
+// indicates a pause.
 func (d *delegate) lastResume(now time.Time) time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -172,7 +173,7 @@ func (d *delegate) lastResume(now time.Time) time.Time {
 }
 
 // RemoveFailedServer implements autopilot.ApplicationIntegration, and must not block. It does not retry a failed removal, because
-// raft-autopilot calls it again in each round until the member is gone.
+// raft-autopilot calls this method again in each round until the member is gone.
 func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 	if !d.removing.CompareAndSwap(false, true) {
 		return

@@ -3,8 +3,8 @@ package membership
 // This file implements the last step of a join. The new member starts as a nonvoter, and Join waits until the member is promoted
 // and serves reads. A member can vote once it has stored the Raft log, but serves reads only once it has applied the log.
 //
-// The leader delays the promotion while the member has a blocker: a fault or a missing setting that would keep the member from
-// leading. A blocker is reported as a wire.HealthFault.
+// The leader delays the promotion while the member has a blocker. A blocker is a fault or a missing setting that would keep the
+// member from leading. It is reported as a wire.HealthFault.
 
 import (
 	"context"
@@ -35,8 +35,8 @@ const (
 	faultTimeout = 15 * time.Second
 )
 
-// awaitJoined waits until a member serves reads and, unless it is a replica, is a voter. It gives up if the member is removed,
-// stops responding, or has a persistent problem that prevents its promotion.
+// awaitJoined waits until a member serves reads. Unless the member is a replica, it must also have become a voter. awaitJoined
+// gives up if the member is removed, stops responding, or has a persistent problem that prevents its promotion.
 func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) error {
 	// The watcher cancels ctx if the member answers no ping for JoinSilenceTimeout.
 	ctx, watcher := stall.WatchWithPings(ctx, JoinSilenceTimeout, func(ctx context.Context) error {

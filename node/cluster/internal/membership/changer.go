@@ -205,8 +205,8 @@ func (c *Changer) handleTransfer(ctx context.Context, name string) error {
 	return c.Handover.TransferOnRequest(ctx, name)
 }
 
-// countAlive calls all voters except the excluded one, and returns how many there are and how many respond. It cannot rely on the
-// stored status reports: a node may have died since its last report, and a new leader has no reports yet.
+// countAlive calls all voters except the excluded one. It returns the number of those voters, and the number that responded. It
+// cannot rely on the stored status reports: a node may have died since its last report, and a new leader has no reports yet.
 func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, excluded string) (voters, alive int) {
 	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
 	defer cancel()

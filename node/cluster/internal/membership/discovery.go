@@ -43,8 +43,8 @@ type Discovery struct {
 	Hello    startup.HelloFunc
 }
 
-// RunLeaderDiscovery asks all known nodes for their voters whenever this node has no leader, and checks whether this node was
-// removed. It returns when the node closes.
+// RunLeaderDiscovery runs until the node closes. Whenever this node has no leader, it asks all known nodes for their lists of
+// voters, and checks whether it was removed from the cluster.
 //
 // The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn the
 // leader's name from the others first. startup.Peers remembers the learned names.

@@ -36,8 +36,8 @@ type DuplicateDetector struct {
 	checking  map[string]bool   // findOriginal is running
 }
 
-// IsDuplicate reports whether the calling process is a duplicate of the named node. For an unknown process it returns false, and
-// checks in the background which process listens at the node's address.
+// IsDuplicate reports whether the calling process is a duplicate of the named node. If the process is unknown, IsDuplicate
+// returns false, and checks in the background which process listens at the node's address.
 func (d *DuplicateDetector) IsDuplicate(nodeName string, processID uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -91,8 +91,8 @@ func (d *DuplicateDetector) FailIfDuplicate(err error) {
 	}
 }
 
-// SendHello sends a hello to another node, and fails this node if the reply says that this process is a duplicate. It has the type
-// startup.HelloFunc.
+// SendHello sends a hello to another node. If the reply says that this process is a duplicate, SendHello stops this node with an
+// error. SendHello has the type startup.HelloFunc.
 func (d *DuplicateDetector) SendHello(ctx context.Context, peer peerrpc.Peer) startup.PollResult {
 	hasRun, err := d.HasRun()
 	if err != nil {

@@ -52,7 +52,7 @@ func (c *Changer) checkConfiguredAddress(name, address string) error {
 		name, c.Configured[i].Address, c.Name, address)
 }
 
-// checkMovable refuses to change a member's address unless a majority is reachable at the old addresses. Only a leader can store
+// checkMovable allows a member's address to change only if a majority is reachable at the old addresses. Only a leader can store
 // the new address, and no leader can be elected until the nodes reach each other.
 func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	oldAddress, known := c.Others.AddressOf(peer.Name)

@@ -39,8 +39,8 @@ func (s *OwnMembership) RefreshSoleVoterStatus(hasBeenLeader bool) {
 // IsRemoved reports whether this node is no longer a member.
 func (s *OwnMembership) IsRemoved() bool { return s.removed.Load() }
 
-// RefreshRemovalStatus recomputes IsRemoved. This node is considered removed if other nodes report that, or if it has no leader
-// and its own committed configuration excludes it.
+// RefreshRemovalStatus recomputes IsRemoved. This node counts as removed if other nodes have reported its removal. It also counts
+// as removed if it has no leader and is missing from its own committed configuration.
 func (s *OwnMembership) RefreshRemovalStatus() {
 	if s.reportedRemoved.Load() {
 		s.removed.Store(true)

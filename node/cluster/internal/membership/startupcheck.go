@@ -35,14 +35,14 @@ type StoredData interface {
 
 // StartupCheck verifies this node's data against the other members before the node takes part in Raft.
 //
-// The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's vote
-// could then elect a leader that lacks entries which the node has acknowledged. To detect a rollback, every member remembers each
-// other member's high-water mark (startup.HighWaterMark). The mark is the last entry that the other member has applied. A
+// The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node has then
+// lost entries that it acknowledged, and its vote could elect a leader that lacks them. To detect a rollback, every member
+// remembers each other member's high-water mark (startup.HighWaterMark). A member's mark is the last entry that it has applied. A
 // starting node sends the others a hello, which is a call outside Raft. Each reply contains the starting node's mark. If the
-// node's data end before that mark, they were rolled back.
+// node's data end before that mark, the data were rolled back.
 //
-// Because the peers that know the mark may all be down, the check also requires that the node's data are not older than its own
-// backups.
+// Because the peers that know the mark may all be down, the check also requires that the node's data are not older than the
+// node's own backups.
 //
 // The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that the check misses.
 type StartupCheck struct {
@@ -61,8 +61,8 @@ type StartupCheck struct {
 	BehindBackups func() bool
 }
 
-// Run polls the other nodes until a majority has responded, and reports whether the check passed. It returns false if the node
-// closes. If the data are wrong, it fails the node and returns false.
+// Run polls the other nodes until a majority has responded, and reports whether the check passed. It returns false if this node
+// closes. If this node's data are wrong, Run stops the node with an error and returns false.
 func (s *StartupCheck) Run() (passed bool) {
 	timeout := s.ElectionTimeout
 	for {
@@ -79,9 +79,9 @@ func (s *StartupCheck) Run() (passed bool) {
 			return true
 		}
 
-		// A node that is behind its backups requests its own demotion only if the other voters that responded form a majority
-		// without this node. If they do not, the demotion would stay uncommitted. It would then keep the node from voting even
-		// after an operator has overruled the backup check.
+		// This node may be behind its backups. It then requests its own demotion, but only if the other voters that responded
+		// form a majority without it. Without such a majority, the demotion would stay uncommitted. The pending demotion would
+		// keep this node from voting even after an operator has overruled the backup check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {
@@ -118,8 +118,8 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, e
 }
 
 // requestAdmission asks the leader to demote this node, whose data are older than its backups. It returns ErrRolledBack once a
-// leader has done so, and nil otherwise. The data are marked as rolled back only after the demotion, because the backups alone
-// are no proof. The backups may come from a test copy of the node, and an operator can overrule them.
+// leader has done so, and nil otherwise. The data are marked as rolled back only after the demotion, because the backups alone do
+// not prove a rollback. They may come from a test copy of the node, and an operator can overrule the backup check.
 func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {
@@ -191,8 +191,8 @@ func (s *StartupCheck) dropForeign(answers []startup.PollResult, ownRegistry []b
 	return kept, nil
 }
 
-// latestVoters returns the voters of the newest Raft configuration, whether that is this node's own (ownVoters, ownIndex) or one
-// from a reply. Other nodes may have joined while this node was down.
+// latestVoters returns the voters of the newest Raft configuration. It compares this node's own configuration (ownVoters,
+// ownIndex) with those in the replies, because other nodes may have joined while this node was down.
 func latestVoters(ownVoters []string, ownIndex uint64, answers []startup.PollResult) []string {
 	voters := ownVoters
 	latest := ownIndex

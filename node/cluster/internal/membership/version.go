@@ -56,7 +56,7 @@ func CheckClusterVersion(
 }
 
 // checkUnlogged rejects an upgrade if the new cluster version needs the log's Merkle tree, and a node is still building that
-// tree. The node could not apply any other command until the tree is complete.
+// tree. After such an upgrade, the node could not apply any other command until the tree was complete.
 func checkUnlogged(clusterVersion uint32, name string, unlogged uint64) error {
 	if clusterVersion < state.VersionWithLog || unlogged <= maxUnlogged {
 		return nil

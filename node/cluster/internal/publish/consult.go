@@ -23,8 +23,8 @@ import (
 
 const errUnconfirmed publicError = "the leader is waiting for a quorum of witnesses and auditors"
 
-// consult returns nil if the checkpoint may be signed. That requires that a quorum of witnesses was queried in this term, and
-// that no witness disputes the log. The argument "key" is the public key with which this node would sign.
+// consult returns nil if the checkpoint may be signed. For that, a quorum of witnesses must have been queried in this term, and
+// no witness may dispute the log. The argument "key" is the public key that matches this node's checkpoint key.
 func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
 	if err := c.checkWitnessesKnown(key); err != nil {
 		return err
@@ -48,8 +48,9 @@ func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.Lead
 		c.term = term
 		c.maxSignedIsExact = false
 	}
-	// MaxSignedSize is the largest log size that an earlier leader may have signed. If a witness reports a larger size, that is
-	// an objection. MaxSignedSize starts as an upper bound, and becomes exact once the voters report what they have signed.
+	// MaxSignedSize is the largest log size that an earlier leader may have signed. A witness that reports a larger size is
+	// objecting to this log. MaxSignedSize starts as an upper bound, and becomes exact once the voters report what they have
+	// signed.
 	if !c.maxSignedIsExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
 			c.consultation.MaxSignedSize = min(c.consultation.MaxSignedSize, size)
@@ -76,8 +77,8 @@ func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.Lead
 }
 
 // checkWitnessesKnown refuses to sign the first checkpoint of a log until the root zone is loaded. The root zone is the signed
-// list of all registries and their witnesses. A log without a checkpoint may be new, but it may also belong to a node that has
-// lost its disk, and only the witnesses can tell which.
+// list of all registries and their witnesses. A log may have no checkpoint because it is new, or because the node has lost its
+// disk. Only the witnesses can tell these cases apart.
 func (c *CosignatureCollector) checkWitnessesKnown(key string) error {
 	if c.Zone == nil || c.State.Log().CurrentPublication() != nil {
 		return nil
@@ -159,8 +160,8 @@ func (c *CosignatureCollector) prepareConsultation(first proof.Checkpoint, key s
 	return err
 }
 
-// mayEndInSeal reports whether the log, truncated to size leaves, ends in a seal. Checkpoints are signed only at seals, so any
-// other size was never signed. If the leaf cannot be read, the result is true.
+// mayEndInSeal reports whether the first "size" leaves of the log end in a seal. Checkpoints are signed only at seals, so a false
+// result means that this size was never signed. If the leaf cannot be read, the result is true.
 func mayEndInSeal(log state.Log, size int64) bool {
 	const tileWidth = 256 // leaves per tile
 	last := size - 1

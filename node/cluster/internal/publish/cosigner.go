@@ -1,7 +1,7 @@
 package publish
 
 // This file collects the witnesses' cosignatures for checkpoints. The leader makes one checkpoint for each seal. A witness
-// cosigns a checkpoint that extends those it has seen before, and objects to any other.
+// cosigns a checkpoint only if it extends the checkpoints that the witness has seen before. Otherwise the witness objects.
 
 import (
 	"context"
@@ -126,7 +126,8 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 
 	// An operator can overrule a witness's objection. The overruling expires once the witness cosigns again, so that a later
 	// objection from the same witness blocks signing again.
-	// If this call cannot write, the next call of checkObjections reports the error.
+	//
+	// If the expiry cannot be written to disk, the next call of checkObjections reports the error.
 	_ = c.client.ExpireOverruledObjections(c.Objections.Store, checkpoint.Origin)
 	c.waitingSince = time.Time{}
 	lackedQuorum := c.lacksQuorum
@@ -163,9 +164,12 @@ func (c *CosignatureCollector) checkObjections(ctx context.Context, term *lifecy
 	return c.Objections.check(ctx, term, origin, received)
 }
 
-// waitContext returns the context for waiting on the witnesses. It ends after the timeout, or earlier if waiting has become
-// pointless: this node no longer leads, too many entries wait for the next seal, a witness objects, or the root zone has changed
-// the witnesses or their quorum.
+// waitContext returns the context for waiting on the witnesses. The context ends after the timeout. It ends earlier in these
+// cases, in which waiting is pointless:
+//   - This node no longer leads.
+//   - Too many entries are waiting for the next seal.
+//   - A witness objects.
+//   - A new root zone has different witnesses or a different quorum.
 func (c *CosignatureCollector) waitContext(
 	ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, timeout time.Duration,
 ) (context.Context, context.CancelFunc) {

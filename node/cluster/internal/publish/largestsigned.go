@@ -20,9 +20,9 @@ import (
 const FirstConfigurationIndex = 1
 
 // largestSigned queries all voters for the largest checkpoint that they have signed in the given timeline. The second result is
-// false if a larger one may exist.
+// false if an even larger checkpoint may exist.
 //
-// A node that once signed may since have been removed, or have lost its disk and rejoined. Both events change the Raft
+// A node that signed a checkpoint may since have been removed, or have lost its disk and rejoined. Both events change the Raft
 // configuration. The result is therefore certain in only two cases:
 //   - The configuration has never changed.
 //   - A voter has signed under the current configuration. The log only grows, so no earlier checkpoint is larger.

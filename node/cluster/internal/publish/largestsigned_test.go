@@ -8,15 +8,16 @@ import (
 	"github.com/dcann/dcann/node/logsigner"
 )
 
-// A new leader queries the voters for the largest checkpoint that any node has signed. If it trusted incomplete replies, it would
-// mistake an honest witness's larger checkpoint for evidence of a rollback.
+// A new leader queries the voters for the largest checkpoint that any node has signed. If some replies are missing, an honest
+// witness may have a larger checkpoint than any reply shows. The leader must not mistake that checkpoint for evidence of a
+// rollback.
 func TestLargestCheckpointIsUnknownUnlessAllVotersReply(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
 	// In every case, voter b has signed size 5 under the founding configuration. The largest size is known only if two conditions
-	// hold. All voters must reply. The membership must also be unchanged, either since the founding or since a voter signed in
-	// this timeline.
+	// hold. First, all voters must reply. Second, the members must not have changed since the founding, or since a voter signed
+	// in this timeline.
 	//
 	// configIndex is the index of the current Raft configuration. Each reply carries the configuration index under which the
 	// voter signed.

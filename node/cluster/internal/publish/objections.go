@@ -43,8 +43,8 @@ func (o *WitnessObjections) Overrule(witness string) error {
 	return o.Store.Overrule(o.origin(), witness)
 }
 
-// check stores the objections that this node received while it led in the given term. It returns an error while there is an
-// active objection to the log with the given origin.
+// check stores the objections that this node received as the leader of the given term. It returns an error if an objection to the
+// log is active. The argument "origin" identifies that log.
 func (o *WitnessObjections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
 	combined := o.Store.BlockingObjections(origin, received...)
@@ -87,8 +87,8 @@ func (o *WitnessObjections) exchange(theirs []logsigner.Objection) []logsigner.O
 	return o.Store.ForOrigin(o.origin())
 }
 
-// origin returns the name of the current log. It takes the name from the checkpoint that is to be signed next or, if none is
-// due, from the last published one. It returns "" while there is neither.
+// origin returns the name of the current log. It takes the name from the checkpoint that is to be signed next. If no checkpoint
+// is due, it uses the last published one. It returns "" while neither exists.
 func (o *WitnessObjections) origin() string {
 	log := o.State.Log()
 	next, due := log.UnpublishedCheckpoint(o.LogSigner.Host)

@@ -99,8 +99,8 @@ func TestNodeOnlyWarnsIfPolicyKeyHasWrongOrigin(t *testing.T) {
 	noError(t, n.Signer.Fault())
 }
 
-// Until a leader begins the new log, a restored node still holds the ended log. The node must not advise the operator to list the
-// ended log's key in the policy, because such a policy would stop all proofs.
+// A restored node holds the old timeline's log until a leader begins the new log. Meanwhile the node must not advise the operator
+// to list the old log's key in the policy, because such a policy would stop all proofs.
 func TestKeyCheckIsSkippedUntilNewTimelineBegins(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())

@@ -1,7 +1,7 @@
 package publish
 
-// This file implements both sides of peerrpc.MethodLogRoot. Before the leader signs a checkpoint, it compares the log's root hash
-// with the other voters, so that a leader with a corrupt state never signs a wrong log.
+// This file implements both sides of peerrpc.MethodLogRoot. Before the leader signs a checkpoint, it compares its log's root hash
+// with those of the other voters, so that a leader with a corrupt state never signs a wrong log.
 
 import (
 	"context"
@@ -28,12 +28,12 @@ const (
 
 // RootHashRequest asks a voter for the size and root hash of its log, once the voter has applied Index.
 //
-// The call has a second job: the leader and the voter swap their objections. A witness is an external server that cosigns
-// checkpoints. An objection arises when a witness claims to have cosigned a checkpoint that this log lacks. The log may then have
-// lost entries, so no leader may sign while there is an objection.
+// The call has a second job: the leader and the voter exchange the witness objections that they know of. A witness is an external
+// server that cosigns checkpoints. An objection arises when a witness claims to have cosigned a checkpoint that this log lacks.
+// The log may then have lost entries, so no leader may sign while there is an objection.
 //
-// This call stores the objections on a majority of the voters. A later leader also calls a majority before it signs, so it learns
-// of the objections from at least one reply.
+// This call stores the objections on a majority of the voters. A later leader also calls a majority before it signs. The two
+// majorities overlap, so that leader learns of the objections from at least one reply.
 type RootHashRequest struct {
 	Index      uint64                `cbor:"1,keyasint"`
 	Objections []logsigner.Objection `cbor:"2,keyasint,omitempty"`
@@ -71,10 +71,10 @@ func (p *Publisher) HandleRootHashRequest(ctx context.Context, request RootHashR
 // maySign reports whether this node may be about to sign a checkpoint: it leads, or it was just deposed and is still inside
 // Publisher.sign.
 //
-// The order of the two checks matters. p.sign sets the flag p.signing, and only then verifies that the node leads. Suppose that
-// the first check finds that the node does not lead. Any call of p.sign that can still succeed has then already set the flag. If
-// the flag were read first, a leader could enter p.sign and be deposed between the two checks. Both checks would then return
-// false.
+// Leadership must be checked before the flag p.signing. p.sign sets that flag, and only then verifies that the node leads.
+// Suppose that maySign finds that the node does not lead. Any call of p.sign that can still succeed has then already set the
+// flag. If maySign read the flag first, a leader could enter p.sign and be deposed between the two checks. Both checks would then
+// return false.
 func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
 
 // RootHashCheck compares the log's root hash among the voters, before the leader signs a checkpoint. It is safe for concurrent

@@ -29,7 +29,8 @@ const resealAfter = 5 * time.Second
 // Sealer seals the log while this node leads, and passes each seal to the Publisher.
 //
 // Seals need a minimum cluster version. Below that version, every node backfills instead: it builds the log's Merkle tree
-// locally, in the background. The first seal after the upgrade then has little to add, and does not block writes for long.
+// locally, in the background. The first seal after the upgrade then has few entries to add to the tree, and does not block writes
+// for long.
 type Sealer struct {
 	Zone        ZoneVersionFunc // nil if the node follows no root zone
 	Now         func() registry.Millis
@@ -61,8 +62,8 @@ func (s *Sealer) Run() {
 	defer cancel()
 
 	for {
-		// Subscribe before PublishAndProposeSeal reads the log, so that no entry is missed between the two calls.
-		// Wake only for clients' writes, because a seal does not itself need to be sealed.
+		// Subscribe before PublishAndProposeSeal reads the log, so that no entry is missed between the two calls. Wake only for
+		// clients' writes, because a seal does not itself need to be sealed.
 		const wakeOnSeals = false
 		grown := s.State.NextAppendSignal(wakeOnSeals)
 		pause, wakeOnGrowth := s.PublishAndProposeSeal(ctx)
@@ -134,8 +135,8 @@ func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration
 }
 
 // dryRun checks that a seal could be applied, if this node is the only voter. Unlike other nodes, a sole voter keeps running when
-// it finds a damaged file. If it committed a seal that needs the damaged file, it could not apply that seal, either now or after
-// any restart.
+// it finds a damaged file. If the voter committed a seal that needs the damaged file, it could never apply that seal, even after
+// a restart.
 func (s *Sealer) dryRun() error {
 	if !s.IsSoleVoter() {
 		return nil
@@ -158,8 +159,8 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 		return
 	}
 
-	// Log the zone only if it lists this log's key. Any other zone may belong to another network, and its log entry could never
-	// be removed.
+	// Record the zone in the registry's log only if the zone lists this log's key. Any other zone may belong to another network,
+	// and an entry for that zone could never be removed from the log.
 	zone, admitted := s.Zone(published.Key)
 	if !admitted || zone == s.loggedZone {
 		return

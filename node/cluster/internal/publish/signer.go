@@ -104,8 +104,8 @@ func (s *Signer) probe(isLeader bool) {
 		return
 	}
 
-	// Probe without waiting for keyProbeInterval in two cases: during a fault, to notice its end sooner, and when the leader may
-	// pick this node as its successor.
+	// Probe without waiting for keyProbeInterval in two cases. During a fault, frequent probes show sooner that the fault is
+	// over. After a poll by the leader, this node may be picked as the successor.
 	urgent := s.Fault() != nil || s.RecentlyPolled()
 	if !urgent && time.Since(s.keyProbedAt) < keyProbeInterval {
 		return
@@ -114,8 +114,8 @@ func (s *Signer) probe(isLeader bool) {
 	_, err := s.timedLogSigner().SignEmptyCheckpoint(s.LogSigner.Host + "/probe") // no real log has this origin
 	s.probeErr.Set(err)
 
-	// Only a successful real signature clears signErr, and only a leader signs. A former leader would keep its last error
-	// forever. To clear the error, it signs the published checkpoint again.
+	// Only a successful real signature clears signErr, and normally only a leader signs. A former leader would therefore keep its
+	// last error forever. To clear the error, the former leader signs the published checkpoint again.
 	if err == nil && !isLeader && s.signErr.Get() != nil {
 		if err := s.signAgain(published.Checkpoint); err == nil {
 			s.signErr.Set(nil)
@@ -125,8 +125,8 @@ func (s *Signer) probe(isLeader bool) {
 
 // signAgain repeats all steps of signing for a checkpoint that is already published.
 //
-// Because this node does not lead, it gives LogSigner the configuration index of the previous signature. If it gave the current
-// index, a later leader would wrongly conclude that a leader has signed under the current configuration (largestsigned.go).
+// This node does not lead, so signAgain passes LogSigner the configuration index of the previous signature. With the current
+// index, a later leader would wrongly conclude that some leader has signed under the current configuration (largestsigned.go).
 func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	var configIndex uint64
 	if last := s.LogSigner.LastSignedCheckpoint(); last != nil && last.TimelineNumber == checkpoint.Epoch {
@@ -157,10 +157,10 @@ func (s *Signer) checkSettings() error {
 	return s.checkKey(key)
 }
 
-// checkFirstKey returns an error if the policy does not allow this node's key for a log that has no checkpoint yet.
+// checkFirstKey returns an error if the log has no checkpoint yet, and the policy does not allow this node's key.
 //
-// Fault does not report this error. After a restore, all voters have the error until the policy changes, so another leader would
-// not help.
+// The Fault method does not report this error. After a restore, all voters have the error until the policy changes, so another
+// leader would not help.
 func (s *Signer) checkFirstKey() error {
 	log := s.State.Log()
 	if s.LogSigner == nil || s.Replica || log.CurrentPublication() != nil {

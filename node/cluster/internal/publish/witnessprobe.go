@@ -26,8 +26,8 @@ const witnessProbeInterval = 4 * time.Second
 
 // WitnessProbe is the health check for publishing. It fails if this node cannot reach the witnesses but another voter can.
 //
-// If no voter reaches them, that is not a fault of this node. A change of leader would even do harm, because a new leader
-// must consult the witnesses before it signs anything.
+// If no voter reaches the witnesses, this node is not at fault. A change of leader would even do harm, because a new leader must
+// consult the witnesses before it signs anything.
 type WitnessProbe struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
 	Witnesses WitnessConfigFunc // nil if no witnesses are configured
@@ -48,9 +48,9 @@ func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 // ReachedQuorum reports whether the last round probed the witnesses and reached a quorum of them.
 func (w *WitnessProbe) ReachedQuorum() bool { return w.reached.Load() }
 
-// Run probes the witnesses while this node has a fault, while the checkpoint lacks the root zone's cosignature quorum, or while a
-// checkpoint is overdue. Overdue means that a checkpoint was pending in two consecutive rounds, and none was published in
-// between. Run returns when the node closes, or at once on a node that never publishes.
+// Run probes the witnesses in three cases: this node has a fault, the checkpoint lacks the cosignature quorum that the root zone
+// requires, or a checkpoint is overdue. Overdue means that a checkpoint was pending in two consecutive rounds, and none was
+// published in between. Run returns when the node closes. On a node that never publishes, it returns at once.
 func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.LogSigner == nil || w.Replica {
 		return
@@ -91,8 +91,8 @@ func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 // probe updates the fault, and reports whether this node reaches a quorum of witnesses.
 func (w *WitnessProbe) probe() bool {
 	// Read the other voters' result before probing. All witnesses may be down during this node's probe, and come back just after
-	// it. A result that is read afterwards could then show that another voter reaches them, and this node would be blamed
-	// wrongly.
+	// the probe. If the result were read afterwards, it could show that another voter reaches the witnesses, and this node would
+	// be blamed wrongly.
 	other := w.OtherVoterReaching()
 
 	trust, transport := w.Witnesses(w.State.Policy().Country)

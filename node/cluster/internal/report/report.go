@@ -95,8 +95,8 @@ func (t *LatestReports) Forget(nodeName string) {
 	t.forgotten[nodeName] = time.Now()
 }
 
-// ReportingDuration returns how long a node has been reporting: the time from its last Forget to its latest report. It is 0 if there
-// is no report, and very long if Forget was never called for the node.
+// ReportingDuration returns how long a node has been reporting: the time from the last call of Forget for that node to the node's
+// latest report. The result is 0 if there is no report, and very long if Forget was never called for the node.
 func (t *LatestReports) ReportingDuration(nodeName string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -43,8 +43,9 @@ func NewNetwork(links peerrpc.Links, acceptsPeer func(peerName string) bool) (*B
 	return &BaseTransport{Transport: network, sendToSelf: sendToSelf}, nil
 }
 
-// StartElection makes this node start an election at once. A sole voter calls it at startup, to avoid waiting for
-// a heartbeat timeout. If the request is lost, that timeout starts the election.
+// StartElection makes this node start an election at once. A sole voter calls it at startup, to avoid waiting for a heartbeat
+// timeout. StartElection works by sending this node a request. If the request is lost, the election starts after the heartbeat
+// timeout.
 func (b *BaseTransport) StartElection(ownName string) { b.sendToSelf(raft.ServerID(ownName)) }
 
 // Close closes the transport, which ends all snapshot transfers.

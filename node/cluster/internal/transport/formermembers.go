@@ -17,8 +17,8 @@ import (
 //
 // After the loss of a majority, an operator recovers one node. That node appends a "recovery entry" in a much higher term. The
 // entry is a configuration without the lost nodes. If the lost nodes come back, they are still a majority of the old
-// configuration. By Raft's rules they could take the recovered node over, and undo the writes that it has acknowledged since the
-// recovery.
+// configuration. By Raft's rules they could make the recovered node their follower, and undo the writes that it has acknowledged
+// since the recovery.
 //
 // FormerMemberFilter is safe for concurrent use.
 type FormerMemberFilter struct {
@@ -33,8 +33,8 @@ type FormerMemberFilter struct {
 	logged map[string]bool // former members that were already logged
 }
 
-// RejectIfForbidden rejects rpc if Raft must not receive it, and reports whether it did. Its responses never reveal this node's
-// term. If they did, the former members would adopt that term, and could then win an election in a later term.
+// RejectIfForbidden rejects rpc if Raft must not receive it. The result is true if rpc was rejected. A rejection never reveals
+// this node's term. If the former members learned that term, they would adopt it, and could then win an election in a later term.
 func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
@@ -49,8 +49,8 @@ func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
 	if rejoined {
 		return false
 	}
-	// It is not known yet whether the sender has rejoined. Respond like a lagging follower, so that the sender retries from the
-	// entry at retryAt, which this node can compare with its own.
+	// It is not known yet whether the sender has rejoined. Respond like a lagging follower, so that the sender retries from index
+	// retryAt. This node can then compare the sender's entry at that index with its own.
 	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && retryAt > 0 {
 		rpc.Respond(&raft.AppendEntriesResponse{Term: request.Term, LastLog: retryAt, NoRetryBackoff: true}, nil)
 		return true

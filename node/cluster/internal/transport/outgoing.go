@@ -16,9 +16,9 @@ import (
 
 var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
 
-// AppendEntries implements raft.Transport. For the health check, it records in the ReplicationTracker whether the follower
-// responded. It sends nothing after an unhealthy leader has muted itself, so that the followers time out and elect another
-// leader.
+// AppendEntries implements raft.Transport. It records in the ReplicationTracker whether the follower responded, for use by the
+// health check. After an unhealthy leader has muted itself, AppendEntries sends nothing, so that the followers time out and elect
+// another leader.
 func (f *FilteringTransport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
 ) error {
@@ -87,8 +87,9 @@ func (f *FilteringTransport) TimeoutNow(
 	}
 }
 
-// RequestVote implements raft.Transport. It requests no votes while BoundToTerm is true. If this node were re-elected, Raft would
-// append the pending entry in the new term, although another leader may have changed the state since the entry was validated.
+// RequestVote implements raft.Transport. It requests no votes while BoundToTerm is true, which means that a validated entry is
+// still pending. If this node were re-elected, Raft would append that entry in the new term, although another leader may have
+// changed the state since the entry was validated.
 func (f *FilteringTransport) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, request *raft.RequestVoteRequest, response *raft.RequestVoteResponse,
 ) error {

@@ -59,8 +59,8 @@ func (r *ReplicationTracker) stream(id raft.ServerID, term uint64) *stream {
 	return created
 }
 
-// CanSend reports whether Raft could send an entry to the follower without delay. If it could not, a leadership transfer to
-// that follower would block, and a second transfer would hang.
+// CanSend reports whether Raft could send an entry to the follower without delay. If the result is false, a leadership transfer
+// to that follower would block, and a second transfer would hang.
 func (r *ReplicationTracker) CanSend(followerName string, term uint64) bool {
 	s := r.stream(raft.ServerID(followerName), term)
 	inFlightSince := s.inFlightSince.Load()
@@ -79,8 +79,8 @@ func (r *ReplicationTracker) IsMuted(term uint64) bool { return r.mutedTerm.Load
 // Fault returns the result of the last Sample.
 func (r *ReplicationTracker) Fault() error { return r.fault.Get() }
 
-// Sample records a fault if this node leads, and its entries have reached no majority for StallTimeout. Heartbeats and pings
-// can succeed meanwhile, for example on a link that drops only large packets.
+// Sample records a fault if this node leads, and its entries have failed to reach a majority for StallTimeout. Heartbeats and
+// pings can succeed meanwhile, for example on a link that drops only large packets.
 func (r *ReplicationTracker) Sample() { r.fault.Set(r.check()) }
 
 func (r *ReplicationTracker) check() error {

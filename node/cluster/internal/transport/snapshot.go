@@ -2,9 +2,9 @@ package transport
 
 // This file has the methods of FilteringTransport that send and receive snapshots.
 //
-// Raft reads a whole snapshot in its main loop, even one that it rejects or cannot store. Meanwhile the node can neither vote nor
-// lead. A transfer can take hours and cannot be resumed, so a short stall alone does not abort it. A stalled transfer is aborted
-// early only if another message needs Raft's attention (see endsTransfer).
+// Raft reads the whole snapshot in its main loop, even if it rejects the snapshot or cannot store it. Meanwhile the node can
+// neither vote nor lead. A transfer can take hours and cannot be resumed, so a short stall alone does not abort the transfer. A
+// stalled transfer is aborted early only if another message needs Raft's attention (see endsTransfer).
 
 import (
 	"errors"
@@ -141,10 +141,11 @@ func (f *FilteringTransport) interruptSnapshot() {
 	}
 }
 
-// followSnapshotSender delivers a synthetic heartbeat to a candidate that has received a snapshot, to make it a follower.
+// followSnapshotSender delivers a synthetic heartbeat to a candidate that has received a snapshot. The heartbeat makes the
+// candidate a follower.
 //
 // In Raft v1.7.3, such a candidate records the sender as its leader, but stays a candidate. Only a follower ever forgets its
-// leader. If the sender failed before its next message, this node would refuse all votes forever.
+// leader. Without the heartbeat, this node would refuse all votes forever if the sender failed before its next message.
 func (f *FilteringTransport) followSnapshotSender(request *raft.InstallSnapshotRequest) {
 	if f.Raft.State() != raft.Candidate || f.Raft.LeaderName() == "" {
 		return
