@@ -37,8 +37,9 @@ type Countries struct {
 
 // Quorum says how many cosignatures a client requires on a checkpoint by default.
 type Quorum struct {
-	// Witnesses is how many other countries must cosign. If a country has fewer witnesses, all of them must cosign. The number
-	// must be more than half of a country's witnesses, so that two halves cannot each cosign a different fork of the log.
+	// Witnesses is how many other countries must cosign. If a country has fewer witnesses than that, all of its witnesses must
+	// cosign. The number must be more than half of a country's witnesses, so that two halves cannot each cosign a different fork
+	// of the log.
 	Witnesses int `json:"witnesses"`
 	Auditors  int `json:"auditors"`
 }
@@ -115,12 +116,12 @@ type Log struct {
 	Decision string `json:"decision,omitzero"`
 
 	// Successor is an accreditation key of the new operator, if this log begins a handover of the country's registry. Normally, a
-	// policy must be signed by a key that the previous policy lists. The Successor key may sign one policy without being listed,
+	// policy must be signed by a key that the previous policy lists. The Successor key is exempt from that rule for one policy,
 	// so the handover does not depend on the old operator.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
-	// Ended means that the key is no longer accepted for new checkpoints. The key stays in the zone, because checkpoints signed
-	// with it remain in the records of people who have moved to another country.
+	// Ended means that the key is no longer accepted for new checkpoints. The key stays in the zone, because the records of
+	// people who have moved to another country still contain checkpoints that it signed.
 	Ended bool `json:"ended,omitzero"`
 }
 
@@ -178,8 +179,8 @@ func (cs Countries) Witnesses(c *Country) (witnessCountries []*Country) {
 
 // TrustFile returns the keys and the quorum that a client requires of a country by default, as a C2SP tlog-policy.
 func (cs Countries) TrustFile(c *Country) []byte {
-	// A resolver drops its cached results when the trust file changes. The comment line includes the accreditation keys, so that
-	// a change to those keys also drops the cache.
+	// A resolver drops its cached results when the trust file changes. The file's first line, a comment, lists the accreditation
+	// keys, so that a change to those keys also drops the cache.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
 	text = append(text, c.logLines(currentLogs, " "+c.Endpoints[0])...)
 

@@ -11,8 +11,9 @@
 // # Files
 //
 // The zone is a repository of The Update Framework (TUF), with consistent snapshots and without delegations. A board of
-// several members signs its content with offline keys, and an online key regularly signs that it is still current. All
-// files are in one directory, which any web server can serve. A Follower's local copy can be served in the same way.
+// several members signs the content with offline keys. An online key regularly signs a timestamp, to show that the
+// content is still current. All files are in one directory, which any web server can serve. A Follower's local copy can
+// be served in the same way.
 //
 //	file                   content                                          signed by    valid for
 //	N.root.json            the board, its threshold, and the online key     board        one year

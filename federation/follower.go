@@ -27,8 +27,8 @@ import (
 )
 
 // This file keeps a verified copy of the root zone up to date. The root zone is the signed list of all countries' registries,
-// published as a repository of The Update Framework (TUF). Its root files list the keys that may sign it, and each root is
-// signed by the keys of the previous one. The user supplies ("pins") the first root to trust. The zone's timestamp file is
+// published as a repository of The Update Framework (TUF). TUF root files list the keys that may sign the zone. Each root is
+// signed by the keys of the previous root. The user supplies ("pins") the first root to trust. The zone's timestamp file is
 // signed again regularly, to show that the zone is current.
 
 // Config says which zone a Follower follows.
@@ -53,8 +53,8 @@ type Config struct {
 	ProxyByName bool
 
 	// Transport and GuardedTransport, if set, replace the transports that would be built from the fields above. Transport is used
-	// for Sources, and for the addresses in a test zone. GuardedTransport is used for the addresses in any other zone. It must
-	// reject private addresses, as the transports of package fetch do.
+	// for Sources, and for the addresses in a test zone. GuardedTransport is used for the addresses in any other zone.
+	// GuardedTransport must reject private addresses, as the transports of package fetch do.
 	Transport, GuardedTransport http.RoundTripper
 
 	Timeout time.Duration // the time limit for a whole refresh from one source; 0 selects DefaultTimeout
@@ -144,16 +144,16 @@ const DefaultTimeout = 10 * time.Second
 // maxFallbackSources is how many registry nodes are tried if the configured sources have no fresh zone.
 const maxFallbackSources = 3
 
-// Refresh fetches the zone from all configured sources. If none serves a zone with a fresh timestamp, it also tries a few of the
-// registries in the zone. If any source causes ErrSplit, Refresh returns that error. Otherwise it returns nil if any source
-// served a valid zone. After a failure, the Follower keeps its last valid zone.
+// Refresh fetches the zone from all configured sources. If none serves a zone with a fresh timestamp, Refresh also tries a few of
+// the registries in the zone. It returns nil if any source served a valid zone, with one exception: ErrSplit from any source is
+// always returned. After a failure, the Follower keeps its last valid zone.
 func (f *Follower) Refresh(ctx context.Context) error {
 	const stopAtFresh = false
 	return f.refresh(ctx, stopAtFresh)
 }
 
-// RefreshQuickly is like Refresh, for a caller that is waiting for the result. It abandons a source after 2 s if
-// another one has a fresh zone.
+// RefreshQuickly is like Refresh, for a caller that is waiting for the result. It abandons a source after 2 s if another source
+// has a fresh zone.
 func (f *Follower) RefreshQuickly(ctx context.Context) error {
 	const stopAtFresh = true
 	return f.refresh(ctx, stopAtFresh)
@@ -274,8 +274,9 @@ func (f *Follower) sourceAtNode(baseURL string) Source {
 	return SourceAt(strings.TrimSuffix(baseURL, "/")+wire.PathZone, f.Transport())
 }
 
-// combineResults returns the most significant of the results from several sources. ErrSplit ranks first, because two conflicting
-// zones were signed. Success ranks second, ErrNotStored (valid, but not on disk) third, and the first other error last.
+// combineResults returns the most significant of the results from several sources. ErrSplit ranks first, because it means that
+// two conflicting zones were signed. Success ranks second, and ErrNotStored (valid, but not on disk) third. If none of those
+// occurred, the result is the first error.
 func combineResults(errs []error) error {
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrSplit) }); i >= 0 {
 		return errs[i]
@@ -292,8 +293,8 @@ func combineResults(errs []error) error {
 	return invalid("no address is known from which to fetch the root zone")
 }
 
-// RefreshFrom fetches the zone from one source. The error's kind is Unavailable or Unverifiable, or Invalid if the local
-// copy is damaged. If the error is ErrNotStored, the new zone is in use nevertheless.
+// RefreshFrom fetches the zone from one source. An error has the kind Invalid if the local copy is damaged, and otherwise
+// Unavailable or Unverifiable. If the error is ErrNotStored, the new zone is in use nevertheless.
 func (f *Follower) RefreshFrom(ctx context.Context, source Source) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
 	defer cancel()
@@ -320,8 +321,8 @@ func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, err
 	return nil, fs.ErrNotExist
 }
 
-// cachingSource serves countries.json from the current zone if that file has not changed. The requested name shows this, because
-// it contains the file's hash. All other requests go to Source.
+// cachingSource serves countries.json from the current zone if that file has not changed. The requested file name contains the
+// file's hash, and so reveals any change. All other requests go to Source.
 type cachingSource struct {
 	current *Zone
 	Source

@@ -40,9 +40,9 @@ var (
 )
 
 // isAbsent reports whether err suggests that a file does not exist. A client finds the zone's newest root by requesting
-// successive versions until one is missing, so a missing file is normal. A storage bucket that forbids listing responds to such a
-// request with 403, and the host of a single-page application serves its index page. Treating these responses as "not found" adds
-// no risk, because a malicious source could just as well respond with 404.
+// successive versions until one is missing, so a missing file is normal. For a missing file, a storage bucket that forbids
+// listing responds with 403, and the host of a single-page application serves its index page. Treating these responses as "not
+// found" adds no risk, because a malicious source could just as well respond with 404.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForbidden) || errors.Is(err, errPage)
 }

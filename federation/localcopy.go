@@ -17,14 +17,14 @@ import (
 )
 
 // This file keeps a Follower in sync with its local copy of the root zone, which is stored in Config.Dir. Several processes may
-// share that directory, so every access takes a file lock and first reloads what the others have written.
+// share that directory, so every access takes a file lock and first reloads what other processes have written.
 //
 // The zone is the signed list of all registries, published as a repository of The Update Framework (TUF). Its "roots" are a chain
 // of files that list the signing keys. The chain begins with the pinned root, which the user has supplied (Config.Root). The
 // timestamp file leads, by hashes, to all the other current files.
 
-// ErrNotStored, of kind Unavailable, means that a fetched zone is valid and in use, but could not be written to the directory,
-// which may be full or read-only. A process that starts later begins with the older copy.
+// ErrNotStored means that a fetched zone is valid and in use, but could not be written to the directory. The directory may be
+// full or read-only. A process that starts later begins with the older copy. The error's kind is Unavailable.
 var ErrNotStored error = registry.Errorf(registry.Unavailable, "the fetched root zone is in use, but cannot be stored on disk")
 
 // errConcurrentRefresh means that another refresh has changed the trusted files while this one was fetching.

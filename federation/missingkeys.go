@@ -25,9 +25,9 @@ type missingKeys struct {
 	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
-// isNewest implements resolver.Zone.IsNewest. It is called when a registry node signs with a key that the given version of the
-// zone does not list. The "node" argument is that node's base URL. The result is true if a refresh confirms that no newer zone
-// exists, so the key is really unknown. It is false if a newer zone exists, or if that cannot be determined yet.
+// isNewest implements resolver.Zone.IsNewest. It is called when a registry node signs with a key that is missing from the given
+// version of the zone. The "node" argument is that node's base URL. The result is true if a refresh confirms that no newer zone
+// exists, which means that the key is really unknown. The result is false if a newer zone exists, or if isNewest cannot tell yet.
 func (f *Follower) isNewest(ctx context.Context, node, key string, version registry.ZoneVersion) bool {
 	m := &f.missingKeys
 	keyHash := sha256.Sum256([]byte(key))
@@ -55,8 +55,8 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, version regis
 		}
 	}()
 
-	// Try the node first. An honest node has the zone that lists its key, even if the configured sources lag. A lying
-	// node has no such zone, so its error is ignored.
+	// Try the node first. Even if the configured sources lag, an honest node has a zone that lists the node's key. A lying node
+	// has no such zone, so an error from the node is ignored.
 	_ = f.RefreshFrom(ctx, f.sourceAtNode(node))
 	if !unchanged() {
 		return false

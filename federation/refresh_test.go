@@ -178,8 +178,8 @@ func TestRefreshFailsEarlyIfRootHasExpired(t *testing.T) {
 	}}), registry.Unverifiable, "root expired")
 }
 
-// TUF 5.3.11: a thief raises the timestamp's version. After a rotation of the online key the follower must accept lower
-// versions again, even if the board has since returned to the first key.
+// TUF 5.3.11: a thief raises the timestamp's version. After a rotation of the online key, the follower must accept lower versions
+// again. That holds even if the board has since returned to the first key.
 func TestOnlineKeyRotationRecoversFromFastForwardAttack(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -12,7 +12,7 @@ import (
 var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
 // refusedFile converts go-tuf's error for a rejected file into an Unverifiable error. go-tuf supports only major version 1 of
-// TUF. refusedFile inspects spec_version itself, because go-tuf's error does not distinguish a later version from corruption.
+// TUF, and its error does not distinguish a later version from corruption. refusedFile therefore reads the file's spec_version.
 func refusedFile(name string, text []byte, err error) error {
 	var file struct {
 		Signed struct {

@@ -21,10 +21,11 @@ import (
 // The code follows the client workflow of the TUF specification 1.0.34. Numbers such as 5.3.10 refer to its steps. It
 // deviates from the specification as follows:
 //
-//   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked after all files are fetched. This lets the
-//     same code open a stored zone that has expired, and detect a split (ErrSplit), which only the later files reveal.
+//   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked after all files are fetched. The same code can
+//     therefore open a stored zone that has expired. It can also detect a split (ErrSplit), which only the later files reveal.
 //   - A timestamp that has the trusted version number but different content is discarded (5.4.3.1). Such a
-//     timestamp means that someone else has the online key, so the files that it names are still fetched to report their errors.
+//     timestamp means that someone else has the online key. The files that it names are therefore still fetched, so that
+//     any errors in them are reported.
 //   - Files are persisted at the end, under the names by which they are served, so that the local copy can itself be a
 //     source. Valid roots are always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) are accepted all
 //     together or not at all.
@@ -94,7 +95,7 @@ func (u *update) updateRoot(ctx context.Context) error {
 // trustsOnlineFiles reports whether the versions of the current timestamp and snapshot can be used to detect a rollback. It
 // returns false in two cases, in which the versions may be too high:
 //
-//   - They lie in the future, because this machine's clock was ahead when it accepted them.
+//   - The versions lie in the future, because this machine's clock was ahead when the files were accepted.
 //   - A later root has changed the online key (5.3.11). A thief of the old key may have signed very high versions.
 func (u *update) trustsOnlineFiles() bool {
 	if u.current == nil {
@@ -150,8 +151,8 @@ func (u *update) checkRollback(z *Zone) error {
 		}
 	}
 
-	// A file with a version or hash in its name must never change. A changed file would overwrite the old one in the local copy,
-	// and a crash at that moment would leave the stored timestamp pointing to a file with the wrong hash.
+	// A file with a version or hash in its name must never change. A changed file would overwrite the old one in the local copy.
+	// After a crash at that moment, the stored timestamp would point to a file with the wrong hash.
 	for i, f := range u.current.files {
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
 			return unverifiable("the zone's %s has changed without a new version number, so it is rejected", f.Name)

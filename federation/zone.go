@@ -20,8 +20,8 @@ import (
 
 // The root zone is the signed list of all countries' registries. It is a repository of The Update Framework (TUF), with one file
 // for each of TUF's four roles. The root lists the signing keys, and the targets file holds the hash of the list of registries. A
-// board of several people signs both. An online key regularly signs the snapshot and the timestamp, to show that the zone is
-// current. The version of a snapshot or timestamp is the Unix time at which it was signed.
+// board of several people signs those two files. An online key regularly signs the snapshot and the timestamp, to show that the
+// zone is current. The version of a snapshot or timestamp is the Unix time at which it was signed.
 
 // Validity periods of the zone's signed files.
 const (
@@ -139,8 +139,8 @@ func (z *Zone) ever(code registry.Country) *proof.Trust {
 // maxRoots limits how many new roots one refresh fetches (TUF 5.3.3). The next refresh continues from there.
 const maxRoots = 1024
 
-// Roots returns the trusted root, followed by all later roots that the source has. Each must be signed by both the
-// previous board and the new one. On an error, it still returns the roots that were valid.
+// Roots returns the trusted root, followed by all later roots that the source has. Each later root must be signed by both the
+// previous board and the new one. On an error, Roots still returns the roots that were valid.
 func Roots(ctx context.Context, trustedRoot []byte, source Source) (rootChain []File, err error) {
 	return rootsUpTo(ctx, trustedRoot, source, maxRoots)
 }
@@ -213,9 +213,9 @@ func Verify(ctx context.Context, trustedRoot []byte, source Source, now time.Tim
 	return z, z.CheckTime(now)
 }
 
-// OpenOwn is like Open, for a directory that only the caller writes to. A new root is written first, so after an interruption the
-// other files may still belong to an older root. OpenOwn therefore tries the roots from newest to oldest, and returns the first
-// zone that verifies. If none does, it returns the error for the newest root.
+// OpenOwn is like Open, for a directory that only the caller writes to. The caller writes a new root before the other files.
+// After an interruption, those files may still belong to an older root. OpenOwn therefore tries the roots from newest to oldest,
+// and returns the first zone that verifies. If no zone verifies, OpenOwn returns the error for the newest root.
 func OpenOwn(rootChain []File, ownDir Dir) (z *Zone, newestRootErr error) {
 	for _, root := range slices.Backward(rootChain) {
 		z, err := Open(context.Background(), root.Text, ownDir)
@@ -267,8 +267,9 @@ func (z *Zone) CheckTime(now time.Time) error {
 // ErrSplit means that the board has signed two different zones with the same version. Its kind is Unverifiable.
 var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
-// CheckBoardFollows checks that the board-signed files of z (root and targets) are a valid continuation of an earlier zone, which
-// may be nil. It fails if they are older than that zone's files, or conflict with them. The error's kind is Unverifiable.
+// CheckBoardFollows checks that the board-signed files of z (root and targets) are a valid continuation of previousZone. It fails
+// if z's files are older than those of previousZone, or conflict with them. previousZone may be nil. The error's kind is
+// Unverifiable.
 func (z *Zone) CheckBoardFollows(previousZone *Zone) error {
 	switch {
 	case previousZone == nil || z.Version == previousZone.Version:

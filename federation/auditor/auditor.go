@@ -17,8 +17,9 @@
 //	suspicion    a rule violation that is not confirmed yet; it blocks all approvals meanwhile
 //	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// New leaves are written first, then the file "audited", and then the state. A crash can therefore only leave the state behind
-// the other files. The missing leaves are replayed at startup. A state that is ahead or damaged is rebuilt.
+// New leaves are written first, then the file "audited", and then the state. After a crash, the state may therefore be older
+// than the other files, but never newer. At startup, the auditor replays the leaves that the state lacks. It rebuilds a state
+// that is ahead or damaged.
 //
 // Start reading at Auditor.AuditCheckpoint. mirror.go validates new leaves, and download.go fetches them. load.go opens or
 // rebuilds the state, suspicion.go confirms a rule violation, and rewind.go follows a restore. tail.go repairs the newest stored
@@ -158,8 +159,8 @@ func (a *Auditor) Close() (err error) {
 func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
 
 // AuditPublishedCheckpoints fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It
-// returns the first MisbehaviourError that is Final, or else the result for the newest checkpoint. Before contacting any node, it
-// confirms or dismisses any stored suspicion of a rule violation.
+// returns the first MisbehaviourError whose Final field is set. If there is no such error, it returns the result for the newest
+// checkpoint. Before contacting any node, it confirms or dismisses any stored suspicion of a rule violation.
 func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 	if !a.status.settled.Load() {
 		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {
@@ -211,9 +212,9 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 // proof.MaxSkew of this machine's clock. If ctx ends, the progress so far is kept, and any replay of the local state continues in
 // the background.
 //
-// The error may be a *MisbehaviourError, audit.ErrUnknownType or a disk error. Otherwise its kind is Unverifiable for a wrong
-// signature or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are
-// corrupt.
+// The error may be a *MisbehaviourError, audit.ErrUnknownType or a disk error. Any other error has one of three kinds.
+// Unverifiable means a wrong signature or time. Unavailable means that the registry does not serve the signed log. Invalid means
+// that the auditor's own files are corrupt.
 func (a *Auditor) AuditCheckpoint(ctx context.Context, signedCheckpoint string) error {
 	receivedAt := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signedCheckpoint) // verifies the log's signature

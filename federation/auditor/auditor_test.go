@@ -216,8 +216,8 @@ func TestAuditUsesAnotherNodeIfOneIsFaulty(t *testing.T) {
 	}
 }
 
-// The registry erases a passport a minute after its deactivation, although its policy requires 72 hours. It then stops serving
-// the policy's bundle. The auditor must use the policy that it fetched in the previous audit.
+// The registry erases a passport a minute after its deactivation, although the policy requires 72 hours. The registry then stops
+// serving the policy's bundle. The auditor must use the policy that it fetched in the previous audit.
 func TestAuditorUsesCachedPolicyIfRegistryWithholdsIt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -145,8 +145,8 @@ func (c *benchCountry) run(p *program, what string) {
 		what, p.name, c.view.Size, time.Since(began).Seconds(), cpu.Seconds(), <-peakKiB>>10)
 }
 
-// watchPeakMemory polls a process's peak resident memory, and sends the result, in KiB, when the process exits. The figure from
-// Wait would include this process's own memory at the time of the fork.
+// watchPeakMemory polls a child process's peak resident memory. When the child exits, watchPeakMemory sends the result, in KiB.
+// Polling is needed because the figure from Wait would include the parent's memory at the time of the fork.
 func watchPeakMemory(pid int) <-chan int64 {
 	result := make(chan int64, 1)
 	go func() {

@@ -14,9 +14,9 @@ import (
 // batchLeaves is how many leaves are fetched, validated and stored at a time.
 const batchLeaves = tileWidth * tileWidth
 
-// Numbers of concurrent tile requests. The first attempt uses manyFetchers, which fit into one HTTP/2 connection and fetch a
-// batch in four round trips. With that many requests, some may time out on a slow link, or exceed a low rate limit. The missing
-// tiles are then fetched with fewFetchers.
+// Numbers of concurrent tile requests. The first attempt uses manyFetchers. That many requests fit into one HTTP/2 connection,
+// and fetch a batch in four round trips. Some of them may time out on a slow link, or exceed a low rate limit. The missing tiles
+// are then fetched with fewFetchers.
 const (
 	manyFetchers = 64
 	fewFetchers  = 8
@@ -117,9 +117,9 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// reuse copies full tiles from the log that was stored before a restore, if they have the same hash in the target log. This is
-// needed when the old state could not be rewound. Copying saves most downloads, because a restored registry's log begins with the
-// leaves in its backup.
+// reuse copies full tiles from the log that the auditor stored before a restore. A tile is copied only if it has the same hash in
+// the target log. reuse is needed when the old state could not be rewound. Copying saves most downloads, because a restored
+// registry's log begins with the leaves in the backup.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)

@@ -13,7 +13,8 @@ import (
 )
 
 // exclusively runs the job under the Auditor's lock, and waits until the job returns or ctx ends. The job runs in its own
-// goroutine, and only Close cancels its context. Rebuilding the local state can take much longer than a cosignature request.
+// goroutine, and only Close cancels the job's context. The job must outlive ctx, because rebuilding the local state can take much
+// longer than a cosignature request.
 func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context) error) error {
 	select {
 	case a.lock <- struct{}{}:

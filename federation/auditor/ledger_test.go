@@ -50,9 +50,9 @@ func (g *ledger) restored(size int) *ledger {
 	return next
 }
 
-// addPassports appends a realistic mix of entries for n new passports. Each adds one create, three acceptances and four updates
-// of random passports, with a seal after every fourth entry. It takes the list of existing passports, and returns it with the new
-// ones appended.
+// addPassports appends a realistic mix of entries for n new passports. For each new passport, it adds one create operation, three
+// acceptances, and four updates of random passports. A seal follows every fourth entry. The result is the given list of
+// passports, with the new ones appended.
 func (g *ledger) addPassports(n int, passports []passport) []passport {
 	for range n {
 		created := passport{key: g.newKey(), operations: 1}

@@ -46,8 +46,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, err
 	}
 
-	// Look for the log from before a restore. If none is usable, all leaves are downloaded. Only OS errors are handled here;
-	// FindLostEntries reports the others.
+	// Look for the log from before a restore. If there is no usable one, all leaves are downloaded. Only OS errors are handled
+	// here. FindLostEntries reports all other errors.
 	m.former, err = formerLog(a.config.Data, origin)
 	_, timeline := proof.SplitOrigin(origin)
 	needsRewind := timeline > 1 && m.audited.Size == 0
@@ -63,9 +63,9 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 	return m, nil
 }
 
-// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. The key can
-// be missing for two reasons: a key rotation removes the key, and a restore removes the whole log. Either can happen while a
-// suspicion about that log is pending.
+// openStored parses a stored checkpoint of the log, and verifies its signature if the trust file still lists the key. The key may
+// be missing, because a key rotation removes it from the trust file, and a restore removes the whole log from that file. Either
+// can happen while a suspicion about that log is pending.
 func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint, error) {
 	if !lacksKeyOf(trust, signed) {
 		return trust.Open(signed)
@@ -199,8 +199,8 @@ func (m *mirror) loadState(ctx context.Context) error {
 	return err
 }
 
-// openState opens the stored state. It starts with an empty state instead in three cases: the stored state is damaged, it is
-// ahead of the audited leaves, or it was not built to confirm the pending suspicion.
+// openState opens the stored state. It starts with an empty state instead if the stored one is damaged, or is ahead of the
+// audited leaves. While a suspicion is pending, it keeps the stored state only if that state was built to confirm the suspicion.
 func (m *mirror) openState() error {
 	if !m.stale {
 		if err := m.state.Open(); err != nil {

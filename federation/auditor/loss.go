@@ -19,8 +19,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// LostEntries describes the entries that a registry lost in a restore: those in its former log that are missing from the new one.
-// A loss is not evidence of misbehaviour. The registry may also have lost later entries, which the auditor never saw.
+// LostEntries describes the entries that a registry lost in a restore. These are the entries of its former log that are missing
+// from its new log. A loss is not evidence of misbehaviour. The registry may also have lost later entries that the auditor never
+// saw.
 type LostEntries struct {
 	// Former is the origin of the former log. It is empty if the auditor has no copy of that log, and so cannot tell what was
 	// lost.
@@ -31,8 +32,8 @@ type LostEntries struct {
 	Entries map[registry.EntryType]int64
 }
 
-// FindLostEntries compares the audited log that has the given origin with the previous log of the same country in the data
-// directory. It reads only the leaves after their common prefix, and does not block audits.
+// FindLostEntries compares the audited log named by origin with the same country's previous log in the data directory. It reads
+// only the leaves after the two logs' common prefix, and does not block audits.
 func (a *Auditor) FindLostEntries(ctx context.Context, origin string) (LostEntries, error) {
 	former, err := formerLog(a.config.Data, origin)
 	if err != nil || former.origin == "" {
@@ -101,8 +102,8 @@ func formerLog(data, origin string) (former storedLog, skipped error) {
 	return former, skipped
 }
 
-// compareLogs counts the former log's leaves that the later log lacks. It ignores their indexes, because a restore can omit one
-// write and keep the writes after it.
+// compareLogs counts the former log's leaves that the later log lacks. A leaf need not have the same index in both logs, because
+// a restore can omit one write and keep the writes after it.
 func compareLogs(ctx context.Context, former, later storedLog) (LostEntries, error) {
 	formerFile, err := os.Open(former.dir.FilePath(leavesFile))
 	if err != nil {
@@ -179,9 +180,9 @@ func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 	}
 }
 
-// intactPrefix returns the length of a prefix in which two audited logs have the same entries. The length is at most n. It does a
-// binary search for the logs' last common seal, because a seal's map root covers all earlier entries. A common leaf of another
-// type proves nothing, because a dishonest restore can replace one entry and keep the later ones.
+// intactPrefix returns the length of a prefix in which two audited logs have the same entries. The length is at most n.
+// intactPrefix does a binary search for the logs' last common seal, because a seal's map root covers all earlier entries. A
+// common leaf of another type proves nothing, because a dishonest restore can replace one entry and keep the later ones.
 func intactPrefix(a, b io.ReaderAt, n int64) int64 {
 	return int64(sort.Search(int(n), func(i int) bool { return !agreeUpToSeal(a, b, int64(i), n) }))
 }

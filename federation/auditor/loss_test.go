@@ -108,8 +108,8 @@ func (h *history) restoreReplacing(index, others int) {
 	}
 }
 
-// The two logs can differ in the middle. A dishonest restore can replace one entry, and the later leaves then differ only in
-// their seals. An honest restore omits a write that it cannot verify, which shifts the later entries.
+// The two logs can differ in the middle. A dishonest restore can replace one entry. After that entry, only the seals differ. An
+// honest restore omits a write that it cannot verify, and so shifts the later entries.
 func TestLostEntryInMiddleOfLogIsCounted(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ index, others int }{{0, 1}, {7, 1}, {301, 1}, {598, 1}, {301, 0}, {7, 2}} {

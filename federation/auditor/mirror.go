@@ -67,8 +67,8 @@ type step struct {
 }
 
 // extend stores and validates the next leaves. After they are appended, the log must have the size and root in p. The caller must
-// have proved that p is a prefix of the target. The policies are the registry's policy entries, which set parameters of the
-// rules. If the leaves seem to break a rule, the error is errSuspected.
+// have proved that p is a prefix of the target. The "policies" argument holds the registry's policy entries, on which some rules
+// depend. If the leaves seem to break a rule, the error is errSuspected.
 func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, _ := m.log.Append(leaves...)
 	if log.Root() != p.Root {

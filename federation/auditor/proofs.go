@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// tileWidth is the number of hashes in a full tile. A Merkle tree is read in tiles (C2SP tlog-tiles): those of level 0 hold
-// the hashes of consecutive leaves, and each hash of a higher level covers one full tile of the level below.
+// tileWidth is the number of hashes in a full tile. A Merkle tree is read in tiles (C2SP tlog-tiles). A tile of level 0 holds the
+// hashes of consecutive leaves. At each higher level, one hash covers one full tile of the level below.
 const tileWidth = 256
 
 // Tile implements merkle.Tiles. It reads from the local copy, so that the auditor can prove a fork even if the registry has
@@ -43,8 +43,8 @@ func (m *mirror) compareLocally(c proof.Checkpoint) error {
 	return err
 }
 
-// errDamagedLeaves returns the error for stored leaves that fail to produce a valid proof. It does not end the audit, because the
-// state is intact and RecheckStoredLeaves repairs the leaves.
+// errDamagedLeaves returns the error for stored leaves that fail to produce a valid proof. This error does not end the audit,
+// because the state is intact and RecheckStoredLeaves repairs the leaves.
 func (m *mirror) errDamagedLeaves(near int64) error {
 	return cause.FileDamaged.Errorf("the auditor's file %s is damaged near log entry %d: check the disk",
 		m.dir.FilePath(leavesFile), near)

@@ -1,7 +1,7 @@
 package auditor
 
-// This file finds and repairs damage in the leaves file. An audit reads only the end of that file, but rebuilding the state and
-// writing evidence of a rule violation need all of it.
+// This file finds and repairs damage in the leaves file. An audit reads only the end of the leaves file. However, the auditor
+// needs the whole file to rebuild the state, or to write evidence of a rule violation.
 
 import (
 	"context"
@@ -24,8 +24,9 @@ const (
 
 var errOtherLeaves = errors.New("they differ from the audited ones")
 
-// RecheckStoredLeaves verifies the next few tiles of the most recently audited log's leaves file, and replaces damaged leaves
-// with the registry's copy. Call it about once a second, after a successful audit. A pass over the file resumes after a restart.
+// RecheckStoredLeaves verifies the next few tiles in a leaves file, and replaces damaged leaves with the registry's copy. It
+// works on the most recently audited log. Call it about once a second, after a successful audit. A pass over the file resumes
+// after a restart.
 func (a *Auditor) RecheckStoredLeaves(ctx context.Context) error {
 	return a.exclusively(ctx, func(long context.Context) error {
 		m := a.mirrors[a.Progress().Origin]

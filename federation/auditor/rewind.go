@@ -1,8 +1,8 @@
 package auditor
 
-// This file starts the audit of a restored registry. The registry's new log begins with the leaves in its backup. The auditor has
-// already validated those leaves in the former log. To avoid validating them again, it copies the former log's state, and
-// "rewinds" the copy by undoing the leaves that the restore lost.
+// This file starts the audit of a restored registry. The registry's new log begins with the leaves in the backup. The auditor has
+// already validated those leaves in the former log. To avoid validating them again, the auditor copies the former log's state. It
+// then "rewinds" the copy by undoing the leaves that the restore lost.
 //
 // Until the last step, the copied state is ahead of the audited leaves. If the rewind is interrupted, mirror.load therefore
 // discards the copy.

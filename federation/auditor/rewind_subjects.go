@@ -24,8 +24,8 @@ const passShare = 32
 var minPassSubjects int64 = 1 << 18
 
 // removeLost rewinds the state to the shared prefix, which the "log" argument describes. It finds the subjects of the lost
-// leaves, and recomputes them from the shared leaves. If there are many such subjects, it splits them into groups, and makes one
-// pass over the leaves for each group.
+// leaves, and recomputes those subjects from the shared leaves. If the subjects are numerous, removeLost splits them into groups,
+// and makes one pass over the leaves for each group.
 func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
 	former := m.state.Head()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
@@ -65,8 +65,8 @@ func (set subjectSet) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) 
 	return &s.opening, &s.note
 }
 
-// lostSubjects returns the subjects of the lost leaves, which follow the shared prefix in the former log. It includes only those
-// that the callback selects. Each subject is in its initial, empty state.
+// lostSubjects returns the subjects of the lost leaves. The lost leaves follow the shared prefix in the former log. The result
+// includes only the subjects that the callback selects, each in its initial, empty state.
 func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.Head, wanted func(merkle.Key) bool) (subjectSet, error) {
 	set := subjectSet{}
 	log := shared

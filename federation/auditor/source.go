@@ -130,8 +130,8 @@ func errNotServed(err error) error {
 }
 
 // policies fetches all versions of the registry's policy. Some rules depend on the policy's settings, and a leaf holds only the
-// policy's hash. The result is nil if all versions are already known and the batch adds none. It is also nil if the request
-// fails. The next batch then tries again.
+// policy's hash. The result is nil if all versions are already known and the batch adds none. The result is also nil if the
+// request fails. A failed request is repeated for the next batch.
 func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []proof.Entry {
 	_, complete := m.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }
@@ -141,8 +141,8 @@ func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []
 
 	country, _ := proof.SplitOrigin(m.target.Origin)
 	// The policy sets how long the recovery of a passport must wait. Without the policy, the replay assumes a shorter wait, and
-	// so checks less strictly. Ignore the cancellation of ctx, because the sender of a checkpoint could otherwise weaken the
-	// check by disconnecting.
+	// so checks less strictly. Ignore the cancellation of ctx, so that the sender of a checkpoint cannot weaken the check by
+	// disconnecting.
 	b, err := s.node.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)
 	if err != nil || b.Policy == nil {
 		return nil

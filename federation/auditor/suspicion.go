@@ -35,9 +35,9 @@ type suspicion struct {
 // id returns the value of auditstore.Head.Purpose for a state that is being rebuilt to confirm s.
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
-// accuse raises a suspicion for a violation within p, a prefix of the target, and returns errSuspected. If a suspicion is already
-// pending, the violation confirms it, and accuse returns an *audit.MisbehaviourError. The rules parameter is the checker that
-// found the violation.
+// accuse handles a violation within p, which is a prefix of the target. It raises a suspicion, and returns errSuspected. If a
+// suspicion is already pending, the violation confirms it, and accuse returns an *audit.MisbehaviourError. The "rules" parameter
+// is the checker that found the violation.
 func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if m.suspicion != nil {
 		return &audit.MisbehaviourError{Origin: m.target.Origin, Detail: broken.Error(), Evidence: m.suspicion.evidence}

@@ -101,7 +101,7 @@ func TestLeafRepairRejectsForgedNewestLeaves(t *testing.T) {
 }
 
 // The test replaces the state with another registry's state, which has valid checksums. The registry's proofs show that the state
-// is wrong, and that the leaves are not.
+// is wrong, and that the leaves are correct.
 func TestStateFromAnotherRegistryIsRebuilt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

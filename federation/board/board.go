@@ -16,13 +16,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// specVersion is the TUF spec_version in the board's files. Each member's program builds these files from the proposal, so all
-// releases must write the same value, whatever go-tuf's default is. Otherwise the members would sign different bytes.
+// specVersion is the TUF spec_version in the board's files. Each member's program builds these files from the proposal, and all
+// members must sign the same bytes. All releases must therefore write the same value, whatever go-tuf's default is.
 const specVersion = "1.0.31"
 
-// Board says who may sign the root zone, the list of all countries' registries. The zone is a repository of The Update
-// Framework (TUF), and a Board is the content of its root file. The members are people, who sign changes offline. The
-// online key is on a server, and regularly signs that the zone is still current. All keys are Ed25519 keys.
+// Board says who may sign the root zone, the list of all countries' registries. The zone is a repository of The Update Framework
+// (TUF), and a Board is the content of the zone's root file. The members are people, who sign changes offline. The online key is
+// on a server, which uses it regularly to confirm that the zone is still current. All keys are Ed25519 keys.
 type Board struct {
 	Members   map[string]jws.Multikey `json:"members"`   // the members' keys, by name; the members sign the root and targets files
 	Threshold int                     `json:"threshold"` // how many members must sign

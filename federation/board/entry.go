@@ -16,9 +16,9 @@ import (
 // proposed entry is incomplete, because the operator's commands cannot read the zone. It may also be outdated, if the board has
 // published other changes in the meantime.
 
-// CountryChangeRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field keeps
-// its published value. The request's keys are added to the published keys. A published key is retired only if DropKeys lists it,
-// or if a new log or a key in PolicyLogKeys replaces it.
+// CountryChangeRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field
+// keeps its published value. The request's keys are added to the published keys. A published key is retired in only three cases:
+// DropKeys lists it, a new log replaces it, or a key in PolicyLogKeys replaces it.
 type CountryChangeRequest struct {
 	federation.Country
 
@@ -33,8 +33,8 @@ type CountryChangeRequest struct {
 	// PolicyLogKeys lists the checkpoint keys in the country's verified policy. Older keys of the same logs are retired.
 	PolicyLogKeys []string `json:"policyLogKeys,omitempty"`
 
-	// UnverifiedKeys lists the accreditation keys that the nodes report, and is set only if no signed policy confirms them. It is
-	// used only for warnings, and never changes the zone.
+	// UnverifiedKeys lists the accreditation keys that the nodes report. The field is set only if no signed policy confirms those
+	// keys. It is used only for warnings, and never changes the zone.
 	UnverifiedKeys []jws.Multikey `json:"unverifiedKeys,omitempty"`
 }
 
@@ -71,9 +71,9 @@ func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (m
 	return merged, e.notes(merged, kept), nil
 }
 
-// OverwritePublished replaces the published country, which may be nil, with the entry, and returns the result. Unlike
-// MergeIntoPublished, it discards the published value of an omitted field. The exceptions are the required fields: Operator,
-// Contact and Accreditation.
+// OverwritePublished replaces the published country with the entry, and returns the result. The "published" argument may be nil.
+// Unlike MergeIntoPublished, OverwritePublished discards the published value of an omitted field. The exceptions are the required
+// fields: Operator, Contact and Accreditation.
 func (e CountryChangeRequest) OverwritePublished(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
@@ -141,8 +141,8 @@ func (e CountryChangeRequest) mergeFields(published *federation.Country) federat
 	return merged
 }
 
-// mergeLogs returns the entry's log keys, plus the published keys of the same logs that are neither superseded nor dropped.
-// SetCountry marks all other published keys as ended.
+// mergeLogs returns the entry's log keys, plus the published keys of the same logs. It leaves out published keys that are
+// superseded or dropped. SetCountry marks a published key as ended if the result lacks that key.
 func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federation.Log {
 	logs := slices.Clone(e.Logs)
 	origins := currentOrigins(&e.Country)
@@ -156,12 +156,12 @@ func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federatio
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.DropKeys, l.Key) })
 }
 
-// supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. Two conditions must hold. The old key
-// is not in PolicyLogKeys, and the zone listed it before any of the policy's keys for the same log. A key that the zone listed
-// later is kept, because it is the next key of a rotation.
+// supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. Two conditions must hold. First, the
+// old key is not in PolicyLogKeys. Second, the zone listed the old key before it listed any of the policy's keys for the same
+// log. A key that the zone listed later is kept, because it is the next key of a rotation.
 //
-// This check is needed because DropKeys can miss an old key. An earlier policy may have allowed all checkpoint keys by naming
-// none.
+// This check is needed because DropKeys can miss an old key. An earlier policy may have named no checkpoint keys, and so allowed
+// all of them.
 func (e CountryChangeRequest) supersedes(old federation.Log, versions []PublishedVersion) bool {
 	ofSameLog := func(key string) bool { return strings.HasPrefix(key, originOf(old)+"+") }
 	if slices.Contains(e.PolicyLogKeys, old.Key) || !slices.ContainsFunc(e.PolicyLogKeys, ofSameLog) {
@@ -233,8 +233,8 @@ func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 	return [...]string{c.Operator, c.Contact, strings.Join(c.Endpoints, " "), fmt.Sprint(c.Cosigner), fmt.Sprint(c.WitnessedBy)}
 }
 
-// unlistedKeys returns the log keys and accreditation keys that the merged country has but the entry omits. If the entry lists no
-// key of one kind, that kind is skipped. Accreditation keys are also skipped if the policy is unverified.
+// unlistedKeys returns the log keys and accreditation keys that the merged country has but the entry omits. It skips log keys if
+// the entry lists none. It skips accreditation keys if the entry lists none, or if the policy is unverified.
 func (e CountryChangeRequest) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {

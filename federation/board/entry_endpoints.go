@@ -182,8 +182,8 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 	return err
 }
 
-// acceptUnconfirmed downgrades a failure to confirm the log to a warning if two conditions hold: the only cause is that the
-// registry is unavailable, and some node reports that no restore is pending.
+// acceptUnconfirmed handles a failure to confirm the log. It turns the failure into a warning if two conditions hold. The only
+// cause must be that the registry is unavailable, and some node must report that no restore is pending.
 func acceptUnconfirmed(env CountryRequestDependencies, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {

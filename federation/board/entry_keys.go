@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file adds the country code and the keys to a zone entry. The running registry is trusted only for its log's timeline
-// number. All keys come from the operator's own files, or from policies that those keys have signed.
+// This file adds the country code and the keys to a zone entry. The log's timeline number is the only value that is taken on
+// trust from the running registry. All keys come from the operator's own files, or from policies signed with the keys in those
+// files.
 
 // AddKeys adds the country code, the log key and the accreditation keys to the entry. newOperatorKey names the new
 // operator's key in a takeover, and is otherwise empty.

@@ -57,10 +57,10 @@ func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Polic
 	return &p.Policy, p.CheckAgain(p.Version)
 }
 
-// addPolicyKeys sets the entry's accreditation keys to those of the registry's current policy, and drops the keys that only
-// earlier policies listed. If the current policy cannot be verified, the country keeps its keys in the root zone. addPolicyKeys
-// trusts only a chain of signed policies. An attacker who controls one node therefore cannot add a key to the root zone, or break
-// all lookups by removing one.
+// addPolicyKeys sets the entry's accreditation keys to those of the registry's current policy. It drops the keys that an earlier
+// policy listed but the current one does not. If the current policy cannot be verified, the country keeps its keys in the root
+// zone. addPolicyKeys trusts only a chain of signed policies. An attacker who controls one node therefore cannot add a key to the
+// root zone, or break all lookups by removing a key.
 func addPolicyKeys(ctx context.Context, env CountryRequestDependencies, entry *CountryChangeRequest, root policyRoot, timeline uint64,
 	answers []endpointAnswer) error {
 	answers = slices.DeleteFunc(slices.Clone(answers), func(a endpointAnswer) bool {
@@ -121,8 +121,8 @@ func droppedKeys(chain []acceptedPolicy) (dropped []string) {
 }
 
 // checkClaims compares the accreditation keys that the endpoints report with those in the verified chain, and warns of
-// differences. It returns false if an endpoint on the current timeline reports a policy that is newer than the chain and has
-// different keys.
+// differences. It returns false if the chain is out of date. That is the case if an endpoint on the current timeline reports a
+// newer policy with different keys.
 func checkClaims(env CountryRequestDependencies, chain []acceptedPolicy, timeline uint64, answers []endpointAnswer) (isCurrent bool) {
 	newest := chain[len(chain)-1]
 	isCurrent = true
@@ -149,9 +149,9 @@ func checkClaims(env CountryRequestDependencies, chain []acceptedPolicy, timelin
 	return isCurrent
 }
 
-// warnOfUnknownKeys warns about each key that is in the newest policy but not in the operator's files. An attacker may have added
-// such a key by using a stolen one. The entry keeps these keys anyway, because resolvers reject a country if its entry lacks one
-// of the policy's keys.
+// warnOfUnknownKeys warns about each key that is in the newest policy but not in the operator's files. An attacker with a stolen
+// key may have added it. The entry keeps such keys anyway, because resolvers reject a country whose entry lacks one of the
+// policy's keys.
 func warnOfUnknownKeys(env CountryRequestDependencies, root policyRoot, chain []acceptedPolicy) {
 	known := root.own
 	if root.first != nil {

@@ -1,11 +1,12 @@
 // Package board writes the root zone, the signed list of all countries' registries. The board is the group of people whose keys
 // sign the zone. One member creates a [Proposal], and the members sign it on offline machines. The proposal is published once
-// enough members have signed. Between proposals, an online key regularly signs that the zone is still current ([RenewTimestamp]).
+// enough members have signed. Between proposals, an online key regularly signs a timestamp, to show that the zone is still
+// current ([RenewTimestamp]).
 //
-// The zone is a repository of The Update Framework (TUF). The board signs two of its files. The root lists the board's keys, and
-// the targets file holds the hash of the list of countries. A proposal contains neither file, only the data from which each
-// signer rebuilds them. [Proposal.Changes] shows that data, and so covers everything that a member signs. Start reading at
-// Proposal. publish.go writes the files.
+// The zone is a repository of The Update Framework (TUF). The board signs two of the repository's files. The root lists the
+// board's keys, and the targets file holds the hash of the list of countries. A proposal contains neither file, only the data
+// from which each signer rebuilds them. [Proposal.Changes] shows that data, and so covers everything that a member signs. Start
+// reading at Proposal. publish.go writes the files.
 package board
 
 import (
@@ -92,10 +93,10 @@ func encode(v any) ([]byte, error) {
 // SetCountry adds a country, or replaces its entry. The Status and History of c are ignored. An existing country keeps its status
 // and history. A new country becomes active, with the time, reason and decision of the given Period.
 //
-// c.Logs are the signing keys of the country's transparency log. Each new key records the Period's Decision, which refers to the
-// board's decision. Existing keys that c does not list stay in the entry, marked as ended.
+// c.Logs are the signing keys of the country's transparency log. Each new key records the Period's Decision field, a reference to
+// the board's decision. If c omits an existing key, that key stays in the entry and is marked as ended.
 //
-// If c has no accreditation keys, an existing country keeps the ones that it has.
+// If c has no accreditation keys, an existing country keeps its current ones.
 func (p *Proposal) SetCountry(c federation.Country, decision federation.Period) {
 	all := &p.Countries.Countries
 	decision.Status = federation.Active
@@ -143,8 +144,8 @@ func (p *Proposal) SetCountryStatus(code registry.Country, newStatus federation.
 	return nil
 }
 
-// Check returns an error if the zone's clients would refuse the proposal. Its kind is Conflict if the proposal is not for
-// the version after currentZone, and otherwise Invalid.
+// Check returns an error if the zone's clients would refuse the proposal. The error's kind is Conflict if the proposal is not for
+// the version after currentZone. Any other error has the kind Invalid.
 func (p *Proposal) Check(currentZone *federation.Zone, now time.Time) error {
 	next := NewProposal(currentZone, now).Version
 	validity := p.Expires.Sub(now)

@@ -19,9 +19,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file writes the root zone, the signed list of all registries, to the directory from which it is served. The zone is a
-// repository of The Update Framework (TUF). The members of the board have signed its root and targets files in a Proposal.
-// The snapshot and the timestamp are signed here, with the online key. Their version is the Unix time of their signing.
+// This file writes the root zone, the signed list of all registries, to the directory from which the zone is served. The zone is
+// a repository of The Update Framework (TUF). The members of the board have signed the root and targets files in a Proposal. The
+// snapshot and the timestamp are signed here, with the online key. The version of these two files is the Unix time at which they
+// are signed.
 
 // OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. It trusts the given root or,
 // if that is nil, the directory's 1.root.json. Before the first Publish, the error is ErrNoZone.
@@ -48,9 +49,9 @@ func OpenPublishedZone(d federation.Dir, trustedRoot []byte) (_ *federation.Zone
 var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it back from the server that runs dcann zone keep, " +
 	"or from any node. To begin a new zone, use dcann zone init")
 
-// Publish writes the files of a proposal that has enough signatures, with a new snapshot and timestamp signed by the online key.
-// If it is interrupted, call it again. It returns any error from Proposal.Check, or an error of kind Forbidden for too few
-// signatures or a wrong online key.
+// Publish writes the files of a proposal that has enough signatures. It also writes a new snapshot and timestamp, signed with the
+// online key. If Publish is interrupted, call it again. It returns any error from Proposal.Check, or an error of kind Forbidden
+// for too few signatures or a wrong online key.
 func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
 	// whose name was mistyped.
@@ -98,8 +99,8 @@ func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time)
 }
 
 // keepPublished protects the files that an interrupted Publish has already written to d, because clients may have fetched them.
-// If such a file has the same signed content as the new file, keepPublished puts the old text into the "files" slice. It does so
-// even if different members signed the two. If the content differs, the error's kind is Conflict.
+// If such a file has the same signed content as the new file, keepPublished puts the old text into the "files" slice. The two
+// files need not have the same signers. If the signed content differs, the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)
@@ -130,8 +131,8 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
-	// Clients reject a version below the last one, so choose a higher one. The exception is a last version that a wrong clock has
-	// put far in the future. Clients have rejected that version, and would reject any higher version too.
+	// Choose a version above the last one, because clients reject a lower version. The exception is when a wrong clock has put
+	// the last version far in the future. Clients have rejected that version, and would reject any higher version too.
 	if base != nil && base.Timestamp().Version < now.Add(clockSlack).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
@@ -173,9 +174,9 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 
 // RenewTimestamp keeps the zone in d fresh by signing a new snapshot and timestamp. It cannot change the zone's content.
 //
-// The follower must follow the zone in d, and keep its copy in another directory. That copy records the newest version. If d was
-// restored from an old backup, the copy reveals the rollback, and RenewTimestamp refuses to sign the outdated files. The error's
-// kind is Unverifiable in that case, and Forbidden for a wrong online key.
+// The follower must use d as its source, and keep its own copy of the zone in another directory. That copy records the newest
+// version. If d was restored from an old backup, the copy reveals the rollback, and RenewTimestamp refuses to sign the outdated
+// files. The error's kind is Unverifiable in that case, and Forbidden for a wrong online key.
 func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, onlineKey jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {

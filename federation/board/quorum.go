@@ -76,8 +76,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			len(cs.Auditors), majority)
 	}
 
-	// A new auditor also needs time before it cosigns. All countries share the auditors, so this matters if the current zone has
-	// any country in service.
+	// A new auditor also needs time before it cosigns. All countries share the auditors, so the delay matters if the current zone
+	// has any country in service.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s
 	}

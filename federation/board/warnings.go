@@ -23,8 +23,9 @@ func (p *Proposal) Warnings(currentZone *federation.Zone) []string {
 }
 
 // accreditationWarnings returns a warning for each accreditation key that the proposal removes. Clients reject a country whose
-// policy still lists such a key, and a board that signs offline cannot check the policy. It also warns of each key that is added
-// together with a new log. The key may have been withdrawn, and a restore may have lost the withdrawal.
+// policy still lists such a key, and a board that signs offline cannot check the policy. There is also a warning for each key
+// that is added together with a new log. The operator may have withdrawn that key earlier, and a restore may have lost the
+// withdrawal.
 func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	if base == nil {
 		return nil
@@ -56,7 +57,7 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 // changesOperator reports whether the changed entry hands the country to a new operator. A new operator cannot replace the policy
 // until the zone has changed. A log that names a Successor key marks such a handover, except in two cases:
 //
-//   - The key was already a successor.
+//   - The key was already a Successor key before the change.
 //   - The key is already an accreditation key, and the log's host is unchanged. The host matters because the previous operator
 //     may have listed the new operator's key as a spare.
 func changesOperator(before, after *federation.Country) bool {

@@ -19,8 +19,8 @@ import (
 // tunnelTimeout limits the setup of a tunnel through the proxy.
 const tunnelTimeout = 20 * time.Second
 
-// route connects to public addresses, directly or through a proxy. It refuses private addresses, because a third party has
-// chosen the URL, and must not be able to reach this machine's network or the proxy's.
+// route connects to public addresses, directly or through a proxy. It refuses private addresses, because a third party has chosen
+// the URL. That party must not be able to reach the network of this machine or of the proxy.
 type route struct {
 	direct   *net.Dialer                           // its Control function refuses private addresses
 	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
@@ -50,9 +50,9 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 
 // dialThrough connects to address through the proxy.
 //
-// It resolves the host name itself, checks the IP address, and gives the proxy only that address. If the proxy resolved the name,
-// it could get a different answer, and connect to its own private network. With byName, the user has accepted that the proxy is
-// responsible for this check.
+// It resolves the host name itself, checks the IP address, and gives the proxy only that address. A proxy that resolved the name
+// could get a different answer, and then connect to its own private network. If byName is set, the user has chosen to leave the
+// check to the proxy.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	done := outbound.SetTimeoutCause(ctx, outbound.ErrProxyTimeout)
 	defer done()

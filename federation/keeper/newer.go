@@ -18,8 +18,8 @@ import (
 )
 
 // If a keeper is rebuilt from an old copy of its directory, it lacks the board's later changes. Clients would reject the files
-// that it signs. The keeper cannot detect the rollback itself, because its private copy of the zone is lost too. It therefore
-// fetches a newer zone from the registry nodes, each of which serves its own copy.
+// that such a keeper signs. The keeper cannot detect the rollback itself, because its private copy of the zone is lost too. The
+// keeper therefore fetches a newer zone from the registry nodes. Each node serves its own copy.
 
 // maxEndpointsAsked limits how many endpoints are queried at a time. Nearly all nodes have the newest zone, so a small random
 // sample is enough.

@@ -18,15 +18,15 @@ import (
 )
 
 // Cosigner creates timestamped cosignatures (C2SP tlog-cosignature, Ed25519). A cosignature is a witness's signature on a
-// checkpoint, the size and root hash that a transparency log has signed. It is safe for concurrent use.
+// checkpoint. A checkpoint is the size and root hash that a transparency log has signed. A Cosigner is safe for concurrent use.
 type Cosigner struct {
 	key      jws.Signer
 	text     string // the public key as a note verifier key
 	verifier note.Verifier
 }
 
-// NewCosigner returns a cosigner whose key has this name. The name begins with the host of its operator, as
-// in witness.example/1. The error's kind is Invalid.
+// NewCosigner returns a cosigner whose key has the given name. The name begins with the operator's host, as in
+// "witness.example/1". The error's kind is Invalid.
 func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 	public := key.Public().Ed25519()
 	if public == nil {
@@ -70,7 +70,7 @@ func (c *Cosigner) Cosign(signedCheckpoint string, now time.Time) (string, error
 
 // checkKeyNotReused returns an error if the trust file lists c's key under another name. A cosignature does not cover the key's
 // name, so anybody can relabel the cosignature. If a witness and an auditor shared a key, the witness's cosignature could pass
-// for the auditor's. An auditor's cosignature vouches for more.
+// for the auditor's, although the witness has checked less.
 func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	var keys []string
 	for _, log := range trust.Logs() {

@@ -81,7 +81,7 @@ type logState struct {
 const checkpointFile = "checkpoint"
 
 // refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Monitors read the stored
-// checkpoint, so without a refresh they would mistake an idle log for a stale one. The witness does not store the checkpoint on
+// checkpoint. Without a refresh, they would mistake an idle log for a stale one. The witness does not store the checkpoint on
 // every request, because anybody can replay a request.
 const refreshInterval = 10 * time.Minute
 
@@ -131,8 +131,8 @@ func (w *Witness) Key() string { return w.config.Cosigner.Key() }
 // log returns the state of a log that is trusted, or was trusted earlier.
 func (w *Witness) log(origin string) *logState { return w.trusted.Load().logs[wire.OriginHash(origin)] }
 
-// readCheckpoint reads a stored checkpoint, or returns the empty one if there is no file. It verifies the witness's own
-// cosignature and not the log's signature, because the log may have rotated its key since.
+// readCheckpoint reads a stored checkpoint, or returns an empty checkpoint if there is no file. It verifies the witness's own
+// cosignature. It does not verify the log's signature, because the log may have rotated its key since the checkpoint was stored.
 func (w *Witness) readCheckpoint(path, origin string) (*proof.Checkpoint, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -169,12 +169,12 @@ func (w *Witness) errNotCosigned(path, origin string) error {
 		path, origin, filepath.Join(w.config.Data, "*", checkpointFile))
 }
 
-// AddCheckpoint cosigns a checkpoint that extends the last cosigned checkpoint of its log. It stores the checkpoint durably, and then
+// AddCheckpoint cosigns a checkpoint that extends the log's last cosigned checkpoint. It stores the checkpoint durably, and then
 // returns the cosignature line.
 //
-// The error is a wire.WitnessSize if the request's old size differs from the last cosigned size. Its kind is Invalid if the old
-// size exceeds the new size, and Unverifiable if the consistency proof fails. Errors from proof.Trust.Open and Config.Approve are
-// passed on.
+// The error is a wire.WitnessSize if the request's old size differs from the last cosigned size. The error's kind is Invalid if
+// the old size exceeds the new size, and Unverifiable if the consistency proof fails. Errors from proof.Trust.Open and
+// Config.Approve are passed on.
 func (w *Witness) AddCheckpoint(ctx context.Context, request wire.AddCheckpoint) (string, error) {
 	c, err := w.trusted.Load().trust.Open(request.Checkpoint)
 	if err != nil {

@@ -246,8 +246,8 @@ func TestCosignatureOfIdleLogIsRefreshedPeriodically(t *testing.T) {
 	}
 }
 
-// Eight forks of a log are submitted at once, and only one may be cosigned. Approve holds them until all have passed the
-// checks, so that they race to be stored.
+// Eight forks of a log are submitted at once, and only one may be cosigned. Config.Approve blocks each request until all have
+// passed the checks, so that they race to be stored.
 func TestOnlyOneOfConcurrentForksIsCosigned(t *testing.T) {
 	t.Parallel()
 	const branches = 8

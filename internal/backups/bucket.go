@@ -77,7 +77,7 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 // listWith returns the oldest listed version of each object. S3 lists an object's versions newest first.
 //
 // After a failure, the listing resumes at the last object seen, because that object's older versions may be on the failed page.
-// The listing can also resume after a subfolder. No object is skipped in that case, because S3 lists all objects of a page before
+// The resume point may also be just after a subfolder. That skips no object, because each page from S3 lists its objects before
 // its subfolders.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
 	lastKey := options.StartAfter

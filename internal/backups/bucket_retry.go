@@ -81,7 +81,7 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 		cancel()
 
 		// If backup-region is not set, the client may learn the region only from an error response, so retry once. Requests that
-		// bypass this function need no such retry. Every command starts with a listing, by which the client learns the region.
+		// bypass this function need no such retry: every command starts with a listing, so the client already knows the region.
 		namesRegion := o.bucket.client.Region == "" && minio.ToErrorResponse(err).Region != ""
 		if namesRegion && !redirected && !isTransient(err) {
 			redirected = true

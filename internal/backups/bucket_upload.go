@@ -153,8 +153,8 @@ func (u *upload) commit(name string) error {
 		return err
 	}
 
-	// The service may need minutes to join the parts. If its response is lost, the object may be stored anyway. A retry then
-	// fails, because the upload no longer exists.
+	// The service may need minutes to join the parts. If its response is lost, the object may have been stored anyway. A retry
+	// then fails, because the multipart upload no longer exists.
 	err := u.request(stallLimit, func(ctx context.Context, _ func()) error { return u.multipart.Complete(ctx) })
 	if err != nil && !u.isStored(err) {
 		return err

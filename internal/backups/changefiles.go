@@ -30,7 +30,7 @@ type ChangeFile struct {
 	Series   string // identifies the node, as in Backup.Series
 }
 
-// changesName matches the name of a change file. These names sort before a registry's backups, so the last name in a
+// changesName matches the name of a change file. These names sort before the names of a registry's backups, so the last file in a
 // directory is still a backup.
 var changesName = regexp.MustCompile(`^changes-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.TimelineIDPattern + `)-(\d+-\d+-\d+)\.changes(?:\.age)?$`)
 

@@ -16,8 +16,8 @@ import (
 // cannot decrypt a change file, so the file's name carries everything that a later run needs. The format is in
 // apps/gate/DESIGN.md, "Copies of the journal".
 
-// JournalPosition identifies a point in a gate's revocation journal. If a journal is rolled back and grows again, it has a
-// different digest at the same offset, because entries contain random IDs and exact times.
+// JournalPosition identifies a point in a gate's revocation journal. If a journal is rolled back and then grows again, the same
+// offset gets a different digest. The reason is that entries contain random IDs and exact times.
 type JournalPosition struct {
 	Offset int64
 	Digest uint64 // hash of the last bytes before Offset
@@ -92,7 +92,7 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 }
 
 // NewestFilePerJournalBranch returns the last change file on each branch of a journal. A journal branches when it is rolled back.
-// Old branches still matter: if the database was rolled back with the journal, later backups also lack the entries of an old
+// Old branches still matter, because the database may have been rolled back too. Later backups then lack the entries of the old
 // branch.
 func NewestFilePerJournalBranch(changes []JournalChangeFile) (newest []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
@@ -165,7 +165,7 @@ func (c Catalog) UnencryptedJournalCopies() []File {
 }
 
 // JournalTimelines returns the timelines in one provider's catalog, sorted by the time of their first file. Unlike Timelines, it
-// includes those that have only journal change files.
+// includes timelines whose only files are journal change files.
 func (c Catalog) JournalTimelines() []Timeline {
 	all := c.Timelines()
 	withBackups := len(all)

@@ -186,8 +186,9 @@ func (o PlanSummary) Lines() []string {
 	return append(lines, "recovery point: about "+o.RecoveryPoint.Format(time.RFC3339))
 }
 
-// SuggestOlderBackup extends the error for an unusable gate or connector backup with advice on restoring an older one. These
-// servers have no change files, so an older backup always loses data. Only the operator may make that choice.
+// SuggestOlderBackup takes the error for an unusable gate or connector backup, and adds advice on restoring an older backup.
+// Gates and connectors have no change files, so restoring an older backup always loses data. Only the operator may choose to do
+// so.
 func (ch *RestoreSelector) SuggestOlderBackup(err error) error {
 	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)
 	fileFailed := IsAccessError(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||

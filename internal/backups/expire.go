@@ -15,8 +15,8 @@ import (
 // thousands.
 const maxFailedRemovals = 20
 
-// minKeepBefore is the minimum number of backups to keep until a new one is complete. Retention reads only names, so it cannot
-// know whether the newest is corrupt.
+// minKeepBefore is the minimum number of backups to keep until a new one is complete. One is not enough, because retention reads
+// only file names and cannot know whether the newest backup is corrupt.
 const minKeepBefore = 2
 
 // expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep, counting
@@ -131,8 +131,8 @@ func (j job) removeBackups(ctx context.Context, backups []Backup) []string {
 }
 
 // expireRegistryFiles removes this node's change files that end before its oldest backup. Once the node has --keep good backups,
-// the function also removes the equally old backups and change files of former cluster members. It returns the paths of the
-// removed backups.
+// the function also removes the backups and change files of former cluster members, if they precede that oldest backup. It
+// returns the paths of the removed backups.
 func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backup) []string {
 	backups := slices.DeleteFunc(parseBackups(files), func(b Backup) bool { return b.Timeline != newest.Timeline })
 	changes := slices.DeleteFunc(parseChanges(files), func(f ChangeFile) bool { return f.Timeline != newest.Timeline })

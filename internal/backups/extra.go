@@ -35,8 +35,8 @@ func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 	return nil
 }
 
-// restartChain makes an extra backup, and returns its path. Meanwhile it stores the changes every minute, because a large
-// backup can take longer than the node retains them.
+// restartChain makes an extra backup, and returns its path. While the backup runs, restartChain stores the node's changes every
+// minute. The node might otherwise discard them before a large backup ends.
 func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
 	var saved savedBackup
 	done := make(chan struct{})

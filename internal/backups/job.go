@@ -62,8 +62,8 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 	return file.commit(name)
 }
 
-// record adds a file to the node's manifest. A failure is only a warning, because it may mean that the node has died. The backup
-// is then needed most, and must still be stored.
+// record adds a file to the node's manifest. A failure is only a warning, because the node may have died. That is when the backup
+// is needed most, so it must still be stored.
 func (j job) record(name string, size int64) {
 	if j.source.RecordFile == nil {
 		return

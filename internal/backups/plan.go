@@ -158,8 +158,8 @@ func (p *RestorePlan) chooseBackups(all []Backup, target RestoreTarget) error {
 	return fmt.Errorf("the timeline %s has no full backup from before --until: dcann backup list shows their times", p.Timeline)
 }
 
-// indexAfter returns the lowest Raft index among the files dated after t. All entries above that index were written after t. A
-// backup at exactly that index may hold only entries from before t, because every backup is made some time after its last entry.
+// indexAfter returns the lowest Raft index among the files dated after t. All entries above that index were written after t. The
+// entries up to that index may all be from before t, because every backup is made some time after its last entry.
 func (p *RestorePlan) indexAfter(backups []Backup, t time.Time) uint64 {
 	lowest := uint64(math.MaxUint64)
 	for _, b := range backups {
@@ -198,8 +198,8 @@ func (p RestorePlan) RaftIndexAfterReplay(b Backup) uint64 {
 	return chain{bases: []Backup{b}, changes: p.Changes}.reach().Last
 }
 
-// PreferEncryptedBackup changes the first choice in p.Backups from an unencrypted to an encrypted backup, if change files bring the
-// encrypted one to the same recovery point.
+// PreferEncryptedBackup moves an encrypted backup to the front of p.Backups, if the first backup is unencrypted. It does so only
+// if the encrypted backup, together with change files, reaches the same recovery point.
 func (p *RestorePlan) PreferEncryptedBackup() {
 	best := p.Backups[0]
 	i := slices.IndexFunc(p.Backups, func(b Backup) bool { return b.IsEncrypted() && p.RaftIndexAfterReplay(b) >= best.Index })

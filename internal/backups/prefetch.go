@@ -13,7 +13,8 @@ const (
 )
 
 // Prefetch yields the files in order, while it downloads the next ones into memory. A day of backups has thousands of small
-// files, and each would otherwise cost a round trip to the bucket. A failed download is retried when the file is read.
+// files. Without prefetching, the caller would wait one round trip to the bucket for each file. A failed download is retried when
+// the file is read.
 func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
 	return func(yield func(int, File) bool) {
 		ctx, cancel := context.WithCancel(ctx)

@@ -49,8 +49,8 @@ type postponedError struct{ error }
 
 func (e postponedError) Unwrap() error { return e.error }
 
-// IsAbandonedRead reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the substitutes
-// also fail, the caller should retry the original file without them.
+// IsAbandonedRead reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the
+// substitutes also fail, the caller should retry the original file with no substitutes set.
 func IsAbandonedRead(err error) bool { return errors.As(err, new(postponedError)) }
 
 // readSaved reads the stored bytes. It records read errors, because the age library would report them as corruption.
@@ -127,8 +127,8 @@ func (r *Reader) describe(err error) error {
 	return cmp.Or(r.failure, fmt.Errorf("%w: use another copy (%v)", ErrDamaged, err))
 }
 
-// Cause returns the read error behind a parser's error, or parseErr if no read failed. The parser's own error would mislead: if it
-// receives no bytes, it reports that the file is not a backup.
+// Cause returns the read error behind a parser's error, or parseErr if no read failed. The parser's own error would be
+// misleading: a parser that receives no bytes reports that the file is not a backup.
 func (r *Reader) Cause(parseErr error) error {
 	if parseErr != nil && r.failure != nil {
 		return r.failure
@@ -141,8 +141,8 @@ func (r *Reader) Close() {
 	_ = r.saved.Close()
 }
 
-// interruptible returns a reader of r that ends when ctx is done, even while a read of r blocks. The
-// goroutine that reads r then remains until that read returns.
+// interruptible wraps r in a reader that ends when ctx is done, even if a call to r.Read is blocked. The goroutine that made that
+// call keeps running until the call returns.
 func interruptible(ctx context.Context, r io.Reader) *io.PipeReader {
 	out, in := io.Pipe()
 	stop := context.AfterFunc(ctx, func() { in.CloseWithError(ctx.Err()) })

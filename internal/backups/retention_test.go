@@ -134,8 +134,8 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-// mayExpire reports whether retention may remove file. A timeline's last good backup must stay. The exception is when at least
-// --keep older good backups have later dates, because the clock was wrong.
+// mayExpire reports whether retention may remove file. A timeline's last good backup must normally stay. However, a wrong clock
+// can give later dates to earlier backups. The last good backup may be removed if at least --keep good backups have later dates.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
 	for other, timeline := range n.owners {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// BackupHealth classifies a finished backup, and determines whether that backup lets older ones expire. The value is part of the
-// file name, because a later run cannot read the content of an encrypted file.
+// BackupHealth classifies a finished backup, and determines whether older backups may expire because of it. The value is part of
+// the file name, because a later run cannot read the content of an encrypted file.
 type BackupHealth string
 
 // The values of Backup.Condition.

@@ -97,7 +97,7 @@ type FileWithRaftIndex struct {
 }
 
 // FilesForRollbackCheck returns the registry files among fileNames that could indicate a rollback. Such a file belongs to the
-// timeline of the server's last run, and uptime.IsExpectedBackupTime returns false for its date.
+// timeline of the server's last run, but has an unexpected date (see uptime.IsExpectedBackupTime).
 func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
 	own := uptime.Last().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
@@ -116,9 +116,10 @@ func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory)
 	return found
 }
 
-// FindUnrecordedBackup looks for evidence that a connector was rolled back: a backup that is newer than the last one that the
-// connector recorded. It searches fileNames and uptime.RollbackEvidenceFile. It ignores a backup whose date is in the future, or
-// satisfies uptime.IsExpectedBackupTime. For a connector, a run's Position is the Unix time of the last recorded backup.
+// FindUnrecordedBackup looks for evidence that a connector was rolled back. The evidence is a backup that is newer than the
+// connector's last recorded backup. FindUnrecordedBackup searches fileNames and uptime.RollbackEvidenceFile. It ignores backups
+// that are dated in the future, and backups whose date is expected (see uptime.IsExpectedBackupTime). For a connector, a run's
+// Position is the Unix time of the last recorded backup.
 func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := uptime.Last()
 	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(fileNames...), File{Name: uptime.RollbackEvidenceFile()}))) {

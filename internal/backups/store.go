@@ -24,8 +24,8 @@ type store interface {
 
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
-	// create starts a new file. A bucket needs a large file's name before the file is complete, and uses earlyName for that. A
-	// directory uses kind as the prefix of the temporary name. The last argument is an estimate of the file's size, or 0.
+	// create starts a new file. A bucket needs a large file's name before the file is complete, so it uses earlyName. A directory
+	// uses the "kind" argument as the prefix of the temporary name. The last argument is an estimate of the file's size, or 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove deletes a file. It returns nil if the file does not exist.

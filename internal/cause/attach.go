@@ -32,8 +32,9 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return AsStoredCause(w.cause, target) }
 
-// AsStoredCause implements the As method of an error type that has a cause in one of its fields. storedCause is that field, and
-// may be nil. Only this package can find the cause this way. A call of errors.As with any other target does not find it.
+// AsStoredCause implements the As method for an error type that stores a cause in a field. Pass that field as storedCause, even
+// if it is nil. AsStoredCause matches only the target types that this package looks for, so errors.As with any other target does
+// not find the cause.
 func AsStoredCause(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

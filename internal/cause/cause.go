@@ -95,7 +95,7 @@ func Of(err error) Cause {
 }
 
 // FromRemoteCode converts a cause code received from another server into an error. It returns nil for a code that this release
-// does not know. [Of] treats a remote cause like any other. IsLocalOSError returns false for a remote cause, because the other
+// does not know. [Of] treats a remote cause like a local one. IsLocalOSError returns false for a remote cause, because the other
 // server's disk error says nothing about this machine's disk.
 func FromRemoteCode(code string) error {
 	if Cause(code).Error() == "" {
@@ -109,8 +109,8 @@ type remote struct{ cause Cause }
 func (r remote) Error() string { return r.cause.Error() }
 func (r remote) Unwrap() error { return r.cause }
 
-// FromFormatArgs returns the most specific cause of any error among a format's arguments, or nil. The result carries only the
-// cause and whether it came from FromRemoteCode. It does not wrap the errors.
+// FromFormatArgs returns the most specific cause among the errors in a format's arguments, or nil. The result does not wrap those
+// errors. It records only the cause, and whether that cause came from FromRemoteCode.
 func FromFormatArgs(args ...any) error {
 	var found Cause
 	var source error

@@ -61,8 +61,8 @@ func WriteVia(tempPath, path string, content io.Reader, mode fs.FileMode) error 
 	return SyncDir(filepath.Dir(path))
 }
 
-// createAnew creates a file, after removing any file or symlink at path. Neither is safe to reuse: a file may belong to another
-// user, and a symlink may point anywhere.
+// createAnew creates a file, after removing any file or symlink at path. Reusing an existing one would be unsafe: a file may
+// belong to another user, and a symlink may point anywhere.
 func createAnew(path string, mode fs.FileMode) (*os.File, error) {
 	if info, err := os.Lstat(path); err == nil && info.Mode().Type()&^fs.ModeSymlink == 0 {
 		_ = hostfs.Remove(path) // if a symlink remains or reappears, OpenFile fails

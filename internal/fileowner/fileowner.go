@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// LockFileOpenFlags are the flags for opening or creating a lock file. With them, the open fails on a symlink, because the
-// directory's owner could point a symlink at any of root's files.
+// LockFileOpenFlags are the flags for opening or creating a lock file. They make the open fail if the path is a symlink.
+// Following a symlink is unsafe, because the directory's owner could point it at any of root's files.
 const LockFileOpenFlags = os.O_RDWR | os.O_CREATE | noFollow
 
 // ids holds a file's owner, group and hard link count.
@@ -61,7 +61,7 @@ func CopyOwnership(path string, from fs.FileInfo) error {
 }
 
 // TryCopyOwnership is like CopyOwnership, but takes an open file and changes only what this user is permitted to change. It
-// reports whether the file ends up with the group given in "from".
+// reports whether the file ends up with the same group as the "from" argument.
 func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	want := idsOf(from)
 	if file.Chown(want.uid, want.gid) != nil {
@@ -71,8 +71,8 @@ func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUseDir reports whether this user can see dir or could create it. If permissions hide dir, CanUseDir reports whether the user
-// owns one of its ancestors, because dir may then hold the user's files.
+// CanUseDir reports whether this user can see dir or could create it. If permissions hide dir, the result is true only if the
+// user owns an ancestor of dir. In that case, dir may hold the user's files.
 func CanUseDir(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {
@@ -97,7 +97,7 @@ func CanUseDir(dir string) bool {
 }
 
 // PrepareWriteAsRoot prepares for root to write in another user's directory. It does nothing unless this process is root.
-// lockPath is the directory's lock file. The caller must hold the lock, and the file's modification time must be the time of
+// lockPath is the directory's lock file. The caller must hold the lock, and the lock file's modification time must be the time of
 // locking.
 //
 // The lock file belongs to root until restoreOwner has chowned all new files to the directory's owner. If root's command crashes

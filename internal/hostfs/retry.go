@@ -1,6 +1,6 @@
-// Package hostfs hides the ways in which files on Windows and macOS differ from files on Linux. On those systems, readers briefly
-// lock a file, the system adds files of its own, and some names are not allowed. Code that runs on a user's own computer calls
-// this package in place of package os.
+// Package hostfs hides the ways in which files on Windows and macOS differ from files on Linux. On Windows or macOS, readers may
+// briefly lock a file, the system adds files of its own, and some names are not allowed. Code that runs on a user's own computer
+// calls this package in place of package os.
 package hostfs
 
 import (
@@ -26,8 +26,8 @@ const (
 )
 
 // RetryWhileInUse repeats an operation for up to two seconds while its file is in use. Windows cannot replace or remove a file
-// that another goroutine, process or virus scanner has open, and cannot open a file that is being replaced. On other systems the
-// operation runs once.
+// while another goroutine, process or virus scanner has it open. Windows also cannot open a file that is being replaced. On other
+// systems the operation runs once.
 func RetryWhileInUse(operation func() error) error {
 	if runtime.GOOS != "windows" {
 		return operation()

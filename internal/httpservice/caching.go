@@ -17,8 +17,8 @@ func NoStoreByDefault(next http.Handler) http.Handler {
 }
 
 // WithNoStoreOnError returns a writer that marks error responses as no-store. Pass the writer to http.ServeContent and
-// http.ServeFileFS. Those functions remove Cache-Control from a 416, and send a 412 with the cache lifetime that was meant for
-// the file.
+// http.ServeFileFS. Those functions send a 416 response without Cache-Control, and a 412 response with the file's own cache
+// lifetime.
 func WithNoStoreOnError(w http.ResponseWriter) http.ResponseWriter { return errorWriter{w} }
 
 type errorWriter struct{ http.ResponseWriter }

@@ -41,7 +41,8 @@ func AddLogAttrs(r *http.Request, args ...any) {
 }
 
 // MarkRequestFailed records why an admin request failed. The request is logged as failed even if status 200 was already sent.
-// Only the first error is kept, so a handler can log a less detailed error than it returns to the operator.
+// Only the first error is kept. A handler can therefore record a brief error for the log, and then return a more detailed one to
+// the operator.
 func MarkRequestFailed(r *http.Request, err error) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
 		c.failure = err

@@ -87,7 +87,7 @@ func (c *Certificate) ReloadWarning() string {
 // ValidityWarning returns a warning if a certificate in the chain is not valid or expires soon, and otherwise "". c may be nil.
 //
 // Even an expired certificate causes only a warning, because a reverse proxy may still accept it. Also, the servers behind the
-// proxy may share the certificate, and an error would then affect them all at once.
+// proxy may share the certificate, so an error would affect all of those servers at once.
 func (c *Certificate) ValidityWarning() string {
 	if c == nil {
 		return ""

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// usedChain returns the chain that clients would use: cert, followed by its issuers from "others". If several chains are
-// possible, it returns the one that expires last. The chain thus omits certificates that clients ignore, such as an old
+// usedChain returns the chain that clients would use: cert, followed by its issuers from the "others" argument. If several chains
+// are possible, it returns the one that expires last. The result omits certificates that clients ignore, such as an old
 // intermediate or a cross-signed copy of a trusted root. If roots is nil, the system's roots are trusted.
 func usedChain(cert *x509.Certificate, others []*x509.Certificate, roots *x509.CertPool) []*x509.Certificate {
 	chain := []*x509.Certificate{cert}

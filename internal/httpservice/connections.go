@@ -82,8 +82,8 @@ func (c *LimitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit adds conn and returns its wrapper, n. If there is no room, n is nil. If admit evicts another connection to make room, it
-// returns that connection as "away", and the caller must close it.
+// admit adds conn and returns its wrapper, n. If there is no room, n is nil. The "away" result is the connection that was evicted
+// to make room, if any. The caller must close that connection.
 func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
@@ -127,8 +127,8 @@ func origins(addr netip.Addr) []netip.Prefix {
 	return []netip.Prefix{from.Address}
 }
 
-// crowdFor returns the set of connections from which one must be evicted to make room for n, or nil if there is room. The caller
-// must hold c.mu.
+// crowdFor returns nil if there is room for n. Otherwise it returns a set of connections, one of which must be evicted. The
+// caller must hold c.mu.
 func (c *LimitedListener) crowdFor(n *connection) map[*connection]struct{} {
 	share := c.share
 	for _, group := range n.from {

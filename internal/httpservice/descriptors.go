@@ -5,12 +5,12 @@ import (
 	"math"
 )
 
-// MinOpenFileLimit is the lowest open file limit that a server accepts. It is enough for a node even if clients and unauthenticated
-// peers open all the connections that they are allowed.
+// MinOpenFileLimit is the lowest open file limit that a server accepts. It is enough for a node even if clients and
+// unauthenticated peers both reach their connection limits.
 const MinOpenFileLimit = 512
 
 // OpenFileLimit returns how many files and connections the process may have open. The Go runtime has already raised the limit as
-// far as it can. If the limit is too low, the error's kind is Invalid.
+// far as possible. If the limit is too low, the error's kind is Invalid.
 func OpenFileLimit() (int, error) {
 	limit, err := descriptorLimit()
 	if err != nil {

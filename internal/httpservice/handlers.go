@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// HandlerTracker tracks running request handlers, so that shutdown can wait for them. http.Server.Close closes the connections but
-// leaves the handlers running, and a handler that read from the closed state database would crash the process.
+// HandlerTracker tracks running request handlers, so that shutdown can wait for them. http.Server.Close closes the connections
+// but leaves the handlers running. If one of them read the state database after it was closed, the process would crash.
 type HandlerTracker struct {
 	running sync.RWMutex // each handler holds a read lock while it runs
 	over    bool         // guarded by the "running" lock

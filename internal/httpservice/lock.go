@@ -27,8 +27,8 @@ type DirLock struct {
 // running follows the process ID in the lock file while the lock is held. Release removes this suffix.
 const running = " running"
 
-// LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked
-// it, and Invalid if other users can change its content.
+// LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked the directory, and
+// Invalid if other users can change the directory's content.
 func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	if err := durable.MakeDir(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
@@ -70,13 +70,13 @@ func (l *DirLock) WarnIfLastShutdownUnclean(log *slog.Logger) {
 }
 
 // checkOwn ensures that other users cannot replace files in the data directory. If they have write permission, checkOwn removes
-// it and logs a warning. This process may be unable to change the mode, for example on a volume that root created for a group. In
-// that case the group keeps its permission.
+// that permission and logs a warning. This process may be unable to change the mode, for example on a volume that root created
+// for a group. In that case the group keeps its permission.
 //
 // checkOwn rejects:
 //   - a directory that remains world-writable;
 //   - a writable directory that other users also use (see isShared);
-//   - another user's directory, unless that user or this process is root.
+//   - another user's directory, unless the owner is root or this process runs as root.
 func checkOwn(dir string, log *slog.Logger) error {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -125,9 +125,9 @@ func checkOwn(dir string, log *slog.Logger) error {
 	return nil
 }
 
-// isShared reports whether other users use this directory too, like /tmp. The mode of such a directory must not be changed. A
-// directory is shared if it is sticky, or if it has another user's files. Files of root, the directory's owner and this process's
-// user do not count.
+// isShared reports whether other users use this directory too, as they do /tmp. The mode of such a directory must not be changed.
+// A directory is shared if it is sticky, or if it has another user's files. A file does not count if it belongs to root, to the
+// directory's owner, or to this process's user.
 func isShared(dir string, info os.FileInfo) (bool, error) {
 	if info.Mode()&os.ModeSticky != 0 {
 		return true, nil

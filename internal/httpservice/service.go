@@ -198,7 +198,7 @@ func Serve(s *http.Server, l net.Listener) error {
 	return nil
 }
 
-// ServeUntil runs s on l until ctx is done. It then waits up to grace for running requests to finish, and closes the remaining
+// ServeUntil runs s on l until ctx is done. It then gives running requests the grace period to finish, and closes the remaining
 // connections. It returns once all handlers have returned.
 func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
 	var running HandlerTracker

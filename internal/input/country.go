@@ -24,8 +24,8 @@ func ParseCountry(userInput string) (registry.Country, error) {
 	return country, nil
 }
 
-// CountryWarning explains why a country code is probably a mistake. It returns "" for a code that ISO 3166-1 has assigned or has
-// reserved for users.
+// CountryWarning explains why a country code is probably a mistake. It returns "" for an assigned ISO 3166-1 code, and for a code
+// in the standard's user-assigned range.
 func CountryWarning(c registry.Country) string {
 	// These codes are reserved for territories without an assigned code, or were withdrawn without a single successor.
 	const unassigned = "ac an cp cq cs dg ea eu ez fq ic nt pc su ta un yu"

@@ -15,8 +15,8 @@ var (
 	padded  = regexp.MustCompile(`^([+-]?)0+(\d+)$`)
 )
 
-// NormaliseInt prepares an integer that a user typed for strconv.ParseInt with base 0. It removes thousands separators. It also
-// removes leading zeros, which would make the number octal. Any other text is only trimmed.
+// NormaliseInt converts a user's integer to the form that strconv.ParseInt accepts with base 0. It removes thousands separators.
+// It also removes leading zeros, because they would make the number octal. Any other text is only trimmed.
 func NormaliseInt(userInput string) string {
 	text := spaced(userInput)
 	if grouped.MatchString(text) {

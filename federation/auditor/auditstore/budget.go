@@ -26,9 +26,9 @@ const (
 )
 
 // MemoryBudget divides Pebble's memory among all stores of an auditor. The stores share one cache, whose size depends on Go's
-// memory limit. Pebble charges memtables to the cache, and all memtables together get half of it. Small stores get memtables of
-// the minimum size, and large stores split the remainder equally. The zero value assumes a single log. A MemoryBudget is safe for
-// concurrent use.
+// memory limit. Pebble counts memtables as part of that cache, and the budget gives half of the cache to memtables. Small stores
+// get memtables of the minimum size, and large stores split the rest of that half equally. The zero value assumes a single log. A
+// MemoryBudget is safe for concurrent use.
 type MemoryBudget struct {
 	mu     sync.Mutex
 	logs   int

@@ -26,8 +26,8 @@ const maxManifest = 8 << 20
 // Manifest lists every backup and change file that a node has served, one "NAME SIZE" line each. The backup command cannot
 // decrypt the files that it stored earlier, so it checks their names and sizes against this list.
 //
-// The manifest is stored in the node's data directory, and is rolled back with the data. So a file that is missing from the
-// manifest may contain writes that the node has lost.
+// The manifest is stored in the node's data directory, and is rolled back with the data. After a rollback, the manifest lacks the
+// later files. A file that is missing from the manifest may therefore contain writes that the node has lost.
 //
 // A Manifest is safe for concurrent use.
 type Manifest struct {

@@ -39,8 +39,8 @@ func HashCommandLine(s *program.Session) string {
 	return fmt.Sprintf("%x", h.Sum(nil)[:16])
 }
 
-// keyNamed takes a flag value of the form [ID=]FILE, and replaces FILE with the public key that it contains. If FILE is a pipe or
-// contains no key, it returns value unchanged.
+// keyNamed takes a flag value of the form [ID=]FILE, and replaces FILE with the public key in that file. The value is returned
+// unchanged if FILE is a pipe or contains no key.
 func keyNamed(s *program.Session, value string) string {
 	id, file, named := strings.Cut(value, "=")
 	if !named {

@@ -44,8 +44,8 @@ func (p *Prompt) RequireConfirmation(ctx context.Context, summaryLines []string,
 }
 
 // ConfirmLoss asks the user to accept a loss that the caller has already described. It returns walletdir.ErrPromptDeclined if the
-// user answers no. With neither a terminal nor --yes, it returns a usage error that says "nothing was" followed by pastTenseVerb,
-// such as "signed".
+// user answers no. If there is no terminal and --yes is not set, it returns a usage error. That error includes pastTenseVerb, as
+// in "nothing was signed".
 func (p *Prompt) ConfirmLoss(ctx context.Context, pastTenseVerb string) error {
 	if !p.CanConfirm() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+

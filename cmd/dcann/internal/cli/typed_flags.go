@@ -66,8 +66,8 @@ var passedByUnits = map[string]string{
 }
 
 // lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. The systemd backup service may
-// repeat any flag, because a per-server variable overrides $OPTIONS. That service is recognised by --default-dir, which nothing
-// else passes.
+// repeat any flag, because a per-server variable overrides $OPTIONS. lastWins recognises that service by --default-dir, since no
+// other caller passes that flag.
 func lastWins(c *cobra.Command, flag string) bool {
 	if c.Flags().Changed("default-dir") {
 		return true

@@ -73,8 +73,8 @@ func (n *Network) ClientWithOptions(o client.Options) (*client.Client, error) {
 }
 
 // ClientForURL is like ClientWithOptions, but connects to baseURL. flagName names the flag that supplied the URL. The client
-// follows referrals to other countries. It follows a referral to a non-public or non-https address only if the referring registry
-// is on this machine.
+// follows referrals to other countries. A referral must lead to a public https address, unless the referring registry is on this
+// machine.
 func (n *Network) ClientForURL(baseURL, flagName string, o client.Options) (*client.Client, error) {
 	t, err := n.Transport()
 	if err != nil {

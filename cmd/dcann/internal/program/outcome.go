@@ -30,8 +30,8 @@ func (s *Session) RememberExplicitFlags(flags *pflag.FlagSet) {
 }
 
 // RejectUnusedPassphrase is called by a command that is about to write unencrypted secrets. It returns an error if
-// --passphrase-file is on the command line but is not needed. The passphrase is needed if it has decrypted a key, or if one of
-// keyFilesToRead requires it. The advice tells the user how to encrypt the secrets.
+// --passphrase-file is on the command line but is not needed. The passphrase is needed if the session has used it to decrypt a
+// key, or if one of keyFilesToRead requires it. The advice tells the user how to encrypt the secrets.
 func (s *Session) RejectUnusedPassphrase(advice string, keyFilesToRead ...string) error {
 	if !s.outcome.typedPassphrase || s.outcome.usedPassphrase.Load() {
 		return nil

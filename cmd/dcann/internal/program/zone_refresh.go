@@ -63,9 +63,9 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
-// AwaitZoneRefresh waits for a refresh in progress to end, and ignores its result. Commands that write call it, as they need the
-// zone only to verify their proof. It stops the refresh from retrying, so that a zone outage cannot delay the removal of a stolen
-// key.
+// AwaitZoneRefresh waits for a refresh in progress to end, and ignores the result. Commands that write call this method, because
+// they need the zone only to verify their proof. The call also stops the refresh from retrying, so that a zone outage cannot
+// delay the removal of a stolen key.
 func (s *Session) AwaitZoneRefresh(ctx context.Context) error {
 	s.zone.optional.Store(true)
 
@@ -79,8 +79,8 @@ func (s *Session) AwaitZoneRefresh(ctx context.Context) error {
 	return refresh.wait(ctx)
 }
 
-// CachedZoneFollower starts a refresh like StartZoneRefresh, and returns a follower loaded with the wallet directory's cached
-// zone, or nil if there is none. The cached zone may be out of date: use it to route reads, never to verify the responses.
+// CachedZoneFollower starts a refresh, as StartZoneRefresh does. It returns a follower that holds the wallet directory's cached
+// zone, or nil if no zone is cached. The cached zone may be out of date: use it to route reads, never to verify the responses.
 func (s *Session) CachedZoneFollower() *federation.Follower {
 	refresh, err := s.beginZone()
 	if err != nil || refresh.follower.Load() != nil || refresh.follower.Zone() == nil {

@@ -58,9 +58,9 @@ func walletHostCommands(s *program.Session) []*cobra.Command {
 	return []*cobra.Command{webwalletcmd.NewWalletCommand(s), webwalletcmd.NewWalletFilesCommand(s)}
 }
 
-// runInProcess runs another dcann command in this process, writing its output to stdout and ignoring the environment's settings.
-// It discards the command's messages, and returns its error. The proof timeout is long, because the demo may run on a busy
-// machine.
+// runInProcess runs another dcann command in this process, and returns the command's error. The command writes its output to
+// stdout, and ignores the environment's settings. Its messages are discarded. The proof timeout is long, because the demo may run
+// on a busy machine.
 func runInProcess(ctx context.Context, s *program.Session, stdout io.Writer, args ...string) error {
 	return execute(ctx, &program.Session{Args: args, Stdin: strings.NewReader(""), Stdout: stdout, Stderr: io.Discard, Now: s.Now,
 		Version: s.Version, Env: map[string]string{program.EnvName("proof-wait"): "2m"}})

@@ -109,8 +109,9 @@ func sameFile(a, b string) bool {
 }
 
 // fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises.
-// The second is Kind.IdentifyingSettings. The tie-breaker is how many of the settings have a short environment variable
-// (Kind.HasShortEnvName). That rule makes a file with "http" match a node rather than a resolver.
+// The second factor is whether the file has one of Kind.IdentifyingSettings. The tie-breaker is how many of the settings have a
+// short environment variable (Kind.HasShortEnvName). Because of the tie-breaker, a file with the setting "http" matches a node
+// rather than a resolver.
 func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {

@@ -43,8 +43,8 @@ type Kind struct {
 	IdentifyingSettings []string
 
 	// HasShortEnvName reports whether a setting can be set with DCANN_<SETTING> as well as DCANN_<NAME>_<SETTING>. If the
-	// function is nil, all settings can. A new setting of an existing server must not get the short variable, because users may
-	// already have set that variable for another server.
+	// function is nil, every setting has both variables. A new setting of an existing server must not get the short variable,
+	// because users may already have set that variable for another server.
 	HasShortEnvName func(setting string) bool
 
 	LogFormatFromOutput bool // --log-format defaults to --output
@@ -137,8 +137,8 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	return program.ClassifyConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
 }
 
-// checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command cannot check a path that
-// comes from the configuration file or the environment.
+// checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command checks such paths too,
+// but cannot see one that comes from the configuration file or the environment.
 func (s *Settings) checkReadyFile() error {
 	if err := program.ReadyFile.Check(s.ReadyFile); err != nil {
 		return errtag.Usagef("--ready-file: %w", err)

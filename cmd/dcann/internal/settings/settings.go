@@ -108,8 +108,9 @@ func IsClientSetting(name string) bool {
 	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlagNames(), name)
 }
 
-// AddFlagsToSubcommand adds the named server flags to c, which is a subcommand of the server's command. After
-// ApplyEnvAndConfigFile, the returned Settings hold the values that the server would have with the same environment and file.
+// AddFlagsToSubcommand adds the named server flags to c, which is a subcommand of the server's command. Call
+// ApplyEnvAndConfigFile on the returned Settings. They then hold the values that the server would read from the same environment
+// and file.
 func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, flagNames ...string) *Settings {
 	s := k.NewSettings(a)
 	for _, name := range flagNames {

@@ -104,8 +104,8 @@ func (x *listIndex) addFolder(folder, label string, line int) error {
 	return x.put(folderBucket, append([]byte(folderKey(folder)+"\x00"), owner[:]...), []byte(strconv.Itoa(line)))
 }
 
-// conflictingLine returns the number of a line on which another account names an overlapping folder: the same folder, a parent or
-// a subfolder. The given folder must already be in the index.
+// conflictingLine looks for another account whose folder overlaps the given one, and returns the number of the line that names
+// it. Two folders overlap if they are the same, or if one contains the other. The given folder must already be in the index.
 func (x *listIndex) conflictingLine(folder, label string) (line string, found bool) {
 	key := folderKey(folder)
 	if key == "//" { // the cell is empty, and the gate will refuse it

@@ -20,8 +20,8 @@ func (r *role) revocationsPath(s *settings.Settings) string {
 	return cmp.Or(r.revocations, filepath.Join(s.Service.Data, revocationsFile))
 }
 
-// checkJournalPath fails in two cases: the journal is missing while an older one is still in the data directory, or a new store
-// would share the data directory with its journal.
+// checkJournalPath fails if the configured journal is missing and the data directory still holds an older journal. It also fails
+// if the store is new and its journal would be in the data directory.
 func (r *role) checkJournalPath(s *settings.Settings) error {
 	journal := r.revocationsPath(s)
 	former := filepath.Join(s.Service.Data, revocationsFile)
@@ -38,8 +38,8 @@ func (r *role) checkJournalPath(s *settings.Settings) error {
 	return nil
 }
 
-// checkJournalDir fails if the journal's directory is missing. Neither the gate nor a restore creates the directory, because it
-// may be on an unmounted disk. A new journal would then hide the real one.
+// checkJournalDir fails if the journal's directory is missing. The directory may be on an unmounted disk, and a new journal would
+// then hide the real one. For that reason, neither the gate nor a restore creates the directory.
 func (r *role) checkJournalDir(s *settings.Settings) error {
 	dir := filepath.Dir(r.revocationsPath(s))
 	if !isAbsent(dir) {
@@ -94,8 +94,8 @@ func isAbsent(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// forecastHold warns if the journal is older than its backups. At its next start, the gate would then refuse to make backups, and
-// deny all access under grants.
+// forecastHold warns if the journal is older than the gate's backups. A gate that starts with such a journal refuses to make
+// backups, and denies all access under grants.
 func (r *role) forecastHold(s *settings.Settings) []error {
 	why := admin.GrantSuspensionReasonAtNextStart(r.adminEnv(s))
 	if why == "" || !r.acceptLoss.at.IsZero() {

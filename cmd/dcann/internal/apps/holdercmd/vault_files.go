@@ -144,8 +144,8 @@ func (b *batch) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// finish prints the result, and returns an error if any file was left out. If one of those files was named on the command line,
-// finish prints nothing. It returns that file's error instead, so that the error decides the exit code.
+// finish prints the result, and returns an error if any file was left out. If a file that was named on the command line has
+// failed, finish prints nothing and returns that file's error, which then decides the exit code.
 func (b *batch) finish(verb string) error {
 	views := []fileView{}
 	skipped := 0

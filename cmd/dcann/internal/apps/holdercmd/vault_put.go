@@ -190,7 +190,8 @@ func (u *uploads) add(t *transfer) error {
 }
 
 // list fetches the vault's entries for the files that were found in local folders, so that unchanged files can be skipped. A file
-// named on the command line is never skipped: uploading it again repairs damage that the vault has not noticed.
+// named on the command line is never skipped. The user can therefore upload a file again to repair damage that the vault has not
+// noticed.
 func (u *uploads) list(ctx context.Context) error {
 	inFolders := slices.DeleteFunc(slices.Clone(u.files), func(t *transfer) bool { return t.named })
 	if len(inFolders) == 0 {
@@ -283,8 +284,8 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 
 	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
 
-	// Hashing a huge file takes minutes, so hash an oversized file only if the vault may already have it. The vault could have
-	// stored it before the size limit was lowered.
+	// Hashing a huge file takes minutes, so hash an oversized file only if the vault may already have it. That is possible if the
+	// file was uploaded before the size limit was lowered.
 	if err := u.vault.Gate.CheckSize(up.Size); err != nil && up.Size != t.there.Size {
 		return err
 	}

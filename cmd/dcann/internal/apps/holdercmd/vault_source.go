@@ -14,7 +14,8 @@ import (
 )
 
 // source is the local side of an upload. It records read errors, because the HTTP transport would report them as a vault failure.
-// If the file changes during the upload, the last bytes are withheld, so that the vault never stores a mix of two versions.
+// If the file changes during the upload, source withholds the last bytes. The vault therefore never receives a complete file that
+// mixes two versions.
 type source struct {
 	reader io.Reader
 	file   *os.File    // nil unless reader is a regular file

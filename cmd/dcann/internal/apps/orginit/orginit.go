@@ -72,8 +72,8 @@ func (d Dir) Country(ctx context.Context, orgID registry.ID) (registry.Country, 
 	return at.Country, err
 }
 
-// RegisterOrg registers record as an organisation. It sets the given name, the domain of serverURL, and the signing key in
-// SigningKeyFile. Repeating the call returns the same identifier.
+// RegisterOrg registers record as an organisation. It first fills in the record's name from orgName, its domain from serverURL,
+// and its signing key from SigningKeyFile. Repeating the call returns the same identifier.
 func (d Dir) RegisterOrg(ctx context.Context, record *registry.Record, orgName, serverURL, rotationKeyFile string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {
@@ -172,8 +172,8 @@ func CreateKeyIfMissing(path string) error {
 	return wallet.CreateKey(path, key)
 }
 
-// CreateBackupKeyIfRequired creates the age key for an organisation's backups, unless it exists, and returns its public key. It
-// returns "" if the country does not require encrypted backups. If orgID is empty, the registry's country applies.
+// CreateBackupKeyIfRequired returns the public age key for an organisation's backups, and first creates the key if it is missing.
+// It returns "" if the country does not require encrypted backups. If orgID is empty, the registry's country applies.
 func (d Dir) CreateBackupKeyIfRequired(ctx context.Context, orgID registry.ID) (publicKey string, _ error) {
 	country, err := d.Country(ctx, orgID)
 	if err != nil || !backups.NeedsEncryption(country) {

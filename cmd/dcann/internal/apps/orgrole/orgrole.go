@@ -34,8 +34,8 @@ type ServerEnv struct {
 // ToSettingsRole returns a settings.Role that opens the given role immediately.
 func ToSettingsRole(orgRole Role) settings.Role { return &role{Role: orgRole} }
 
-// ToSettingsRoleWithKeyCheck returns a settings.Role that opens the given role only once the organisation's verified record lists the
-// server's signing key. Errors from orgRole.Load become usage errors.
+// ToSettingsRoleWithKeyCheck wraps orgRole in a settings.Role. The wrapper does not open orgRole until the organisation's
+// verified record lists the server's signing key. Errors from orgRole.Load become usage errors.
 func ToSettingsRoleWithKeyCheck(orgRole Role) settings.Role {
 	return &role{Role: orgRole, proved: true}
 }

@@ -93,8 +93,8 @@ func (r *Restore) Configure(s *program.Session) error {
 	return nil
 }
 
-// LocateBackup determines the backup source from args, or else from the backup-dir setting. An empty argument is an error, so that an
-// unset shell variable restores nothing.
+// LocateBackup determines the backup source from args, or else from the backup-dir setting. An empty argument is an error,
+// because it may come from an unset shell variable and must not start a restore.
 func (r *Restore) LocateBackup(backupSettings settings.BackupSettings, args []string) error {
 	r.Input = r.identities.NewBackupInput(r.session, backupSettings)
 	r.Env = r.WithDefaultRetry(backups.LongRetry)

@@ -233,8 +233,8 @@ const (
 	batchBytes    = 4 << 20
 )
 
-// batch reads the next batch of items. The items are valid even if the error is not nil. The error is io.EOF at the end of the
-// input.
+// batch reads the next batch of items. The returned items are valid even if batch also returns an error. At the end of the input,
+// the error is io.EOF.
 func batch(next func() (Item, error)) (items []Item, err error) {
 	for size := 0; len(items) < MaxBatchItems && size < batchBytes; {
 		it, err := next()

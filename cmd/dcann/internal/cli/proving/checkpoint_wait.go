@@ -18,8 +18,8 @@ import (
 // This file waits once for each country's next checkpoint, so that the results for a list include very recent changes. A command
 // that resolves a single record sends the same request, but only to open the connection. That command does not wait.
 //
-// The wait is only a convenience, and its response is ignored. If the request fails, the next lookup contacts the same nodes, and
-// reports the cause. Only a timeout matters, because a proof of absence may then be out of date.
+// The wait is only a convenience, and the response is ignored. If the request fails, the next lookup contacts the same nodes, and
+// reports the cause. A timeout is the only failure that matters, because a proof of absence may be out of date after one.
 
 // checkpointWait tracks the wait for one country's next checkpoint.
 type checkpointWait struct {
@@ -77,7 +77,7 @@ func (p *VerifyingResolver) beginCheckpointWait(ctx context.Context, trust resol
 }
 
 // checkpointClient returns a client that tries one more node after every 2 s without a response. If there is only one URL, the
-// client tries it twice, because the URL may point to a load balancer that lost the request. The second request reuses the
+// client tries that URL twice, because a load balancer at the URL may have lost the first request. The second request reuses the
 // connection, since the first request is often just slow.
 func (p *VerifyingResolver) checkpointClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
@@ -93,7 +93,7 @@ func (p *VerifyingResolver) checkpointClient(home resolver.Registry) (*client.Cl
 }
 
 // checkpointTimeout returns how long a command waits for the newest changes to be published. In a busy country with distant
-// witnesses, that takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
+// witnesses, publishing takes several seconds. A node gives up after wire.MaxWait. A short --timeout shortens the wait.
 func (p *VerifyingResolver) checkpointTimeout(nodes int) time.Duration {
 	minority := time.Duration(nodes / 2) // this many nodes may be unresponsive
 	atLeast := 3*time.Second + minority*stall.HedgeDelay

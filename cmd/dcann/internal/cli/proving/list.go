@@ -23,8 +23,8 @@ const (
 	// quickRetry is how long a row is retried even without --retry, because nodes limit the request rate.
 	quickRetry = time.Second
 
-	// deadCountryTimeout is how long a row waits for a country whose retry time has run out. The fetch continues in the
-	// background, so that later rows succeed once the country is back.
+	// deadCountryTimeout is how long a row waits for a country that is still unreachable after --retry has run out. The fetch
+	// continues in the background, so that later rows succeed once the country is back.
 	deadCountryTimeout = 3 * time.Second
 )
 

@@ -14,8 +14,8 @@ func NewForWatch(ctx context.Context, s *program.Session) (*VerifyingResolver, e
 	return newProver(ctx, &VerifyingResolver{session: s, forList: true, reloads: true}, backoff, nil)
 }
 
-// watchTrust starts reloading the trust file at path, and reports whether it did. It skips a file that cannot be read twice, such
-// as a pipe. The VerifyingResolver then keeps the content that it has already read.
+// watchTrust starts reloading the trust file at path, and reports whether reloading has started. It skips a file that cannot be
+// read twice, such as a pipe. The VerifyingResolver then keeps the content that it has already read.
 func (p *VerifyingResolver) watchTrust(path string, nodes trustfile.NodeURLsFunc) bool {
 	if info, err := os.Stat(path); p.reloads && err == nil && info.Mode().IsRegular() {
 		p.reloaded, _ = trustfile.Open(path, nodes)

@@ -29,8 +29,8 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// NewGrantSigner returns a grant.Signer for key, with the ID that the key has in the given organisation's record. It fails unless key
-// is a current signing key of an active organisation.
+// NewGrantSigner returns a grant.Signer for key. It takes the key's ID from the organisation's record. It fails unless key is a
+// current signing key of an active organisation.
 func NewGrantSigner(org *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if org.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", org.ID, org.Status)
@@ -103,9 +103,9 @@ func (p *VerifyingResolver) nodesFor(file *proof.Trust) []string {
 	return strings.Split(p.session.Registry, ",")
 }
 
-// followZone refreshes the root zone. Meanwhile it uses the cached zone to open connections to the countries of the IDs in
-// "first". It opens each connection with a request that names no record, and ignores the response. For a list, that request also
-// waits for the next checkpoint.
+// followZone refreshes the root zone. While it waits, it uses the cached zone to connect to the country of each ID in the "first"
+// argument. The request that opens each connection names no record, and its response is ignored. If the command resolves a list,
+// that request also waits for the next checkpoint.
 func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.CachedZoneFollower()

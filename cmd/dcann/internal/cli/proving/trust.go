@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// FindTrustFile reads the first available trust file: --trust, the wallet's trust file, or the one that the wallet saved with the
-// proof of the given record. The id may be empty. FindTrustFile returns cli.ErrNoTrustFile if there is none.
+// FindTrustFile reads the first available trust file. It tries --trust, then the wallet's trust file, and then the trust file
+// saved with the proof of record id. The id may be empty. FindTrustFile returns cli.ErrNoTrustFile if there is no trust file.
 func FindTrustFile(s *program.Session, id registry.ID) (wallet.Trusted, error) {
 	if s.TrustFile != "" {
 		return LoadTrustFile(s.TrustFile)

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file makes an explicit --trust flag take effect in commands that otherwise need no proof. DCANN_TRUST does not trigger
-// these checks, because the variable applies to many commands. Some of those commands may query a registry that the trust file
-// does not cover.
+// This file makes an explicit --trust flag take effect in commands that otherwise need no proof. DCANN_TRUST does not have this
+// effect, because the variable applies to many commands. Some of those commands may query a registry that the trust file does not
+// cover.
 
 var registryUnchecked = errtag.New("To go on without this check, name the file in DCANN_TRUST instead of --trust.")
 
@@ -89,8 +89,8 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 	return recordOf(r), nil
 }
 
-// VerifyHistoryHead verifies that history ends with the operation that the log proves to be the newest. It does nothing unless
-// --trust is on the command line.
+// VerifyHistoryHead verifies, with a proof from the log, that history ends with the record's newest operation. It does nothing
+// unless --trust is on the command line.
 func VerifyHistoryHead(ctx context.Context, s *program.Session, history *registry.Replay) error {
 	if !s.IsFlagOnCommandLine("trust") {
 		return nil

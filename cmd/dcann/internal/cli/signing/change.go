@@ -96,8 +96,8 @@ func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (
 			return wallet.Letter{}, err
 		}
 
-		// A passport's old country may have lost the operation that transferred the passport abroad. The holder may then do only
-		// two things in the old country: repeat the transfer, or first undo what a thief has signed.
+		// A passport's old country may have lost the operation that transferred the passport abroad. In that country, the holder
+		// may then sign only a repeated transfer, or a recovery that first undoes a thief's changes.
 		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
 			return wallet.Letter{}, refusal
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// CreateRecord signs and submits the operation that creates the record. It adds decoys to a passport. If country is empty, it
-// uses the registry's country. An organisation's jurisdiction defaults to the country in which it is created. If an organisation
-// has already registered with the same record, CreateRecord returns the earlier result instead of registering it again.
+// CreateRecord signs and submits the operation that creates the record. It adds decoys to a passport. An empty country defaults
+// to the registry's country. An organisation's jurisdiction defaults to the country in which the organisation is created. If an
+// organisation has already registered with the same record, CreateRecord submits nothing and returns the earlier result.
 func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotationKeys []string, signingKeyFile, country string,
 	disclosures []registry.Disclosure) (client.Result, error) {
 	s := p.Session
@@ -75,8 +75,8 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 const YesFlagHelpForNewStrand = "add the strand even if --provider is not a provider yet, or the wallet cannot save it"
 
 // CheckProviderIsRegistered rejects a providerID that is not a registered provider, because nobody could accept a strand with a
-// mistyped provider. With --yes it only warns, because the provider may register later. It skips the check if the registry cannot
-// redirect to the provider's country.
+// mistyped provider. With --yes it only warns, because the provider may register later. The check is skipped if the registry
+// cannot redirect to the provider's country.
 func (p *Prompt) CheckProviderIsRegistered(ctx context.Context, signCtx Context, providerID registry.ID) error {
 	var problem string
 	r, err := signCtx.Record(ctx, providerID)

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// openOutbox opens the outbox for a submission, and waits while another process uses it. A key has one outbox for each record
-// that it changes, and one for each command that creates a record. If no default directory can hold the outbox, openOutbox prints
-// a warning and returns nil.
+// openOutbox opens the outbox for a submission, and waits while another process uses it. A key has a separate outbox for each
+// record that the key changes. It also has one for each command that creates a record. If no default directory can hold the
+// outbox, openOutbox prints a warning and returns nil.
 //
 // If the outbox holds another command's signed object, openOutbox returns an error. The user must finish or abandon that command
 // first, because the record's state is unknown until then.
@@ -42,9 +42,9 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 	return b, nil
 }
 
-// findOutbox opens the named outbox. It uses the --outbox directory if that is set, and otherwise the key file's directory. It
-// uses the wallet directory instead of the key file's directory in two cases: the key is stored in the wallet, or the key file's
-// directory is read-only.
+// findOutbox opens the named outbox. The outbox is in the --outbox directory if that flag is set, and otherwise next to the key
+// file. If the key is stored in the wallet, or the key file's directory is read-only, the default is the wallet directory
+// instead.
 func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, name string) (*wallet.Outbox, error) {
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })

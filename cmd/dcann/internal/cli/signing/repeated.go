@@ -14,8 +14,8 @@ import (
 )
 
 // orEarlierCreate returns an earlier create operation if the same organisation record was registered before. Otherwise it returns
-// l, the new create operation. Resubmitting the earlier operation yields the original result, so no second organisation is
-// created.
+// the new create operation l. When the earlier operation is resubmitted, the registry returns the original result and creates no
+// second organisation.
 func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))
 	if err != nil {
@@ -37,7 +37,7 @@ func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, 
 	return wallet.Letter{ID: earlier.ID, Op: earlier.Name, Object: string(earlier.Bytes())}, nil
 }
 
-// findCreate looks for an existing organisation whose first record equals the record in the given operation. It returns that
+// findCreate looks for an existing organisation that was created with the same record as the given operation. It returns that
 // organisation's create operation, or nil. The organisation must still have the same name and rotation keys. Revoked and
 // deactivated organisations are ignored, because they must register anew.
 func findCreate(ctx context.Context, c *client.Client, create *registry.Operation) (*registry.Operation, error) {

@@ -120,8 +120,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	return l, result, err
 }
 
-// say prints a message from the wallet library. It rewords the warning about changes made elsewhere. The library's wording could
-// make the user think that their own change failed, although it was accepted.
+// say prints a message from the wallet library, but rewords the warning about changes made elsewhere. The library's wording could
+// make the user think that their own, accepted change had failed.
 func (sub Submission) say(s *program.Session, format string, args []any) {
 	for _, arg := range args {
 		err, _ := arg.(error)
@@ -166,8 +166,8 @@ func NewWallet(s *program.Session) *wallet.Wallet {
 	}
 }
 
-// onUnsavedStrand handles a private strand that cannot be saved in the wallet directory. It returns an error, so that the strand
-// is not sent. With --yes and without --wallet, it only prints a warning.
+// onUnsavedStrand handles a private strand that cannot be saved in the wallet directory. It normally returns an error, which
+// stops the strand from being sent. If --yes is set and --wallet is not, it only prints a warning.
 func onUnsavedStrand(s *program.Session, d registry.Disclosure, cause error) error {
 	flags := s.Command.Flags()
 	refusal := errtag.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+

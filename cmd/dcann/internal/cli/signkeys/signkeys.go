@@ -38,7 +38,7 @@ type StolenKey struct {
 	Since int64 // Unix seconds; 0 for all signatures
 }
 
-// Apply applies c to the record r. The record belongs to a new operation, which follows pastOperations and is dated issuedAt. The
+// Apply applies c to r, which is the record of a new operation. That operation follows pastOperations and is dated issuedAt. The
 // returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record. Notes
 // and errors refer to the flags of "dcann org update".
 func (c Change) Apply(r *registry.Record, pastOperations []registry.Accepted, issuedAt int64) (notes []string, err error) {
@@ -164,8 +164,8 @@ func remedy(r *registry.Record) string {
 
 func (e *editor) add(k Key) error {
 	if k.ID == "" && e.index(k.Key) < 0 {
-		// Never reuse an ID, even for the same key. Removing a key invalidates its signatures, and adding it again under its old
-		// ID would make them valid again.
+		// Never reuse an ID, even for the same key. Removing a key invalidates its signatures. They would become valid again if
+		// the key were added back under its old ID.
 		k.ID = wallet.KeyID(e.past, e.Record, registry.UseSign, "")
 	}
 	if err := wallet.AddKey(e.Record, registry.UseSign, k.ID, k.Key); err != nil {

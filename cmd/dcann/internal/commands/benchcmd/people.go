@@ -49,8 +49,8 @@ func appendMultikey(dst []byte, key ed25519.PrivateKey) []byte {
 // appendCreate appends the signed create operation of passport n to dst, in wire format. iat is the operation's time in Unix
 // seconds. appendCreate also returns the passport's identifier, which depends on iat.
 //
-// It writes the JSON by hand, because registry.Content.Sign also verifies its own signature, which would more than double the
-// cost. A test checks that the registry accepts the result.
+// appendCreate writes the JSON by hand. Using registry.Content.Sign would more than double the cost, because that method also
+// verifies the signature. A test checks that the registry accepts the result.
 func (p *population) appendCreate(dst []byte, n uint64, iat int64) ([]byte, registry.ID) {
 	rotation := p.key('r', n)
 	grant := p.key('g', n)

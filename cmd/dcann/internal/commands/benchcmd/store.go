@@ -66,8 +66,8 @@ rewrites the whole state, as a node eventually does, and reports how long that t
 	return c
 }
 
-// stateUnder returns a node's state directory: the one named in the file state.current, or else "state". It avoids package fsm,
-// which would delete unused state directories.
+// stateUnder returns a node's state directory: the one named in the file state.current, or else "state". It does not use package
+// fsm, because that package would delete unused state directories.
 func stateUnder(data string) string {
 	text, err := os.ReadFile(filepath.Join(data, "state.current"))
 	if words := strings.Fields(string(text)); err == nil && len(words) > 0 {

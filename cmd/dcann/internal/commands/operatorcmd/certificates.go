@@ -71,8 +71,8 @@ func showLoadedCertificates(ctx context.Context, op *admin) error {
 		return err
 	}
 
-	// An unresponsive member still gets a row. Without that row, a user who compares this list with the output of --dir might not
-	// notice that the member's certificate is missing from the directory.
+	// An unresponsive member still gets a row. Users compare this list with the output of --dir. Without the row, they might not
+	// notice that the directory lacks this member's certificate.
 	loaded := certificates{}
 	var silent []string
 	for _, member := range o.Nodes {

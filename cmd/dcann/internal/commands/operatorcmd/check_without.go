@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// errOldReports means that the majority depends on a voter that has not reported to the leader since the check began. Such a
+// errOldReports means that a voter is needed for the majority, but has not reported to the leader since the check began. Such a
 // voter may have just stopped and still look healthy, because the leader trusts a report for two seconds. A retry after those two
 // seconds shows whether the voter is still running.
 var errOldReports = errors.New("the voters have not reported since the check began")
@@ -60,8 +60,9 @@ func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]str
 	})
 }
 
-// majorityWithout returns the healthy voters whose reports are newer than maxAge, except for the named nodes. It fails unless the
-// remaining voters are a majority of all voters. If waiting may help, the error is errOldReports or has the kind Unavailable.
+// majorityWithout returns the healthy voters that would remain without the named nodes. A voter counts only if its report is
+// newer than maxAge. majorityWithout fails unless the remaining voters are a majority of all voters. If waiting may help, the
+// error is errOldReports or has the kind Unavailable.
 func majorityWithout(o wire.Overview, names []string, maxAge time.Duration) ([]string, error) {
 	if err := checkLeaderAnswered(o); err != nil {
 		return nil, err

@@ -24,7 +24,8 @@ func (n *namedKeys) add(f *pflag.FlagSet) {
 }
 
 // apply withdraws and promotes the named keys in the next policy. It leaves a key list alone if --accreditation or --service has
-// replaced that list. It fails if the next policy drops or promotes any other key, or leaves a named key unchanged.
+// replaced that list. It fails if the next policy drops or promotes a key that was not named. It also fails if a named key stays
+// unchanged.
 func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *registry.Policy) error {
 	withdraw, _, err := a.Keyring().ResolveRotationKeys(n.withdraw)
 	if err != nil {

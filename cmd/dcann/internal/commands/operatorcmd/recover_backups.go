@@ -71,9 +71,9 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 	return backups.Backup{}, false
 }
 
-// timelineAhead returns a timeline whose backups have entries that the surviving node lacks. As in Raft, a higher term is ahead
-// even with a lower index. The ancestors of the survivor's timeline are skipped. So is any timeline whose backups are older than
-// those of the survivor's timeline.
+// timelineAhead returns a timeline whose backups have entries that the surviving node lacks. As in Raft, a timeline with a higher
+// term is ahead even if its index is lower. timelineAhead skips the ancestors of the survivor's timeline. It also skips every
+// timeline whose backups are older than the backups of the survivor's timeline.
 func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.TimelineIDs(survivor.Timelines)
@@ -82,9 +82,9 @@ func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ 
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)
 		further := t.Index > survivor.Index || t.Term > survivor.Term
 
-		// An unrelated timeline counts as ahead if its backups record no Raft term, because they cannot be compared. This rule
-		// does not apply if the surviving node has no timelines, as it may have crashed soon after a restore. Such a node is
-		// compared by index and term alone.
+		// If an unrelated timeline's backups record no Raft term, they cannot be compared, so the timeline counts as ahead. The
+		// exception is a surviving node that has no timelines, because the node may have crashed soon after a restore. Such a
+		// node is compared by index and term alone.
 		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
 		if !replaced && (further || incomparable) {
 			return t, true

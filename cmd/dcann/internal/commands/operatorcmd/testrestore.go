@@ -76,7 +76,7 @@ func (r restoredState) findings(done restore.Result, unverified bool) backups.Te
 	return found
 }
 
-// maxCheckpointGap is the longest time from the last checkpoint to the last write that a test restore does not report. Even an
+// maxCheckpointGap limits the time between the last checkpoint and the last write. A test restore reports any longer gap. Even an
 // idle registry signs a checkpoint every minute.
 const maxCheckpointGap = 5 * time.Minute
 

@@ -43,8 +43,8 @@ func opIDsIn(text string) (ids []string) {
 }
 
 // headColumn returns the index of the queue's "head" column, or -1. An operator's own spreadsheet may have a "Head" column that
-// names a person. Any spelling other than "head" therefore counts only if the cell contains an operation ID, or if the row comes
-// from the queue.
+// names a person. A heading that is not exactly "head" therefore needs more evidence: the cell must contain an operation ID, or
+// the row must come from the queue.
 func headColumn(columns []string, row table.Row) int {
 	if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 		return i

@@ -88,8 +88,8 @@ type statusSearch struct {
 }
 
 // foundKey reports whether the log shows that the key is an accreditation key: either a policy lists the key, or the key has
-// signed a status. The second case is needed for an upgraded registry. Such a registry's log omits the policies that ended before
-// the log began, but includes the statuses signed under those policies.
+// signed a status. The second case is needed for an upgraded registry, where some policies ended before the log began. The log
+// omits those policies, but includes the statuses that were signed under them.
 func (q *statusSearch) foundKey() bool { return q.inPolicy || len(q.found) > 0 }
 
 func (q *statusSearch) add(e wire.Event) (err error) {

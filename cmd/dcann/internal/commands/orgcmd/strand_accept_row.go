@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// This file processes one row of a list: it finds the strand, checks its path, and sends a statement unless the same one is
-// already in force.
+// This file processes one row of a list: it finds the strand, checks the strand's path, and sends a statement. Nothing is sent if
+// an identical statement is already in force.
 
 var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 

@@ -39,9 +39,9 @@ func parseStrandRef(text string) (strandRef, error) {
 	return strandRef{Disclosure: d}, nil
 }
 
-// findStrand looks up a strand of the current record: a public one in the verified history, or a private one in the wallet
-// directory. Each disclosure is checked against the digests that the holder signed, so a registry cannot pass off one strand as
-// another. If ref is a digest found in neither place, the result holds only the digest.
+// findStrand looks up a strand of the current record. It finds public strands in the verified history, and private strands in the
+// wallet directory. Each disclosure is checked against the digests that the holder signed, so a registry cannot pass off one
+// strand as another. If ref is a digest that matches no known strand, the result holds only that digest.
 func findStrand(s *program.Session, history *registry.Replay, ref strandRef) (registry.Disclosure, error) {
 	if ref.Text != "" {
 		return ref.Disclosure, nil

@@ -16,9 +16,9 @@ import (
 // publishedStrands looks up strands in their passports' bundles, because a busy node serves bundles much faster than histories.
 // It is safe for concurrent use.
 //
-// The bundles need not be verified. A forged strand is harmless, because its digest is computed from its disclosure. An
-// acceptance takes effect only if the holder has signed that digest. A registry also gains nothing by serving an outdated
-// statement, since it could just as well drop a new one.
+// The bundles need not be verified. A forged disclosure is harmless: it yields a different digest, and an acceptance takes effect
+// only for a digest that the holder has signed. A registry also gains nothing by serving an outdated statement, since it could
+// just as well drop a new one.
 type publishedStrands struct {
 	session      *program.Session
 	publications sync.Map // *publication, by registry

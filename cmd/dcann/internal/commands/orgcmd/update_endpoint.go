@@ -26,8 +26,8 @@ const probeTimeout = 3 * time.Second
 // reservedDomains (RFC 2606) cannot host a gate, so they are skipped without a DNS query.
 var reservedDomains = []string{"example", "invalid", "test", "example.com", "example.net", "example.org"}
 
-// endpointToProbe returns the URL of a provider's first endpoint, if the update changes that URL and the new URL could be a
-// gate's. Otherwise it returns "". The previous record may be nil.
+// endpointToProbe returns the new URL of a provider's first endpoint, if the update changes that URL. It returns "" if the URL is
+// unchanged or cannot belong to a gate. The previous record may be nil.
 func endpointToProbe(was, next *registry.Record) string {
 	if !next.HasRole(registry.RoleProvider) || len(next.Endpoints) == 0 {
 		return ""
@@ -50,7 +50,7 @@ func endpointToProbe(was, next *registry.Record) string {
 	return first.URL
 }
 
-// warnIfUnreachable warns if nothing responds at endpoint, so that the update needs confirmation. It does not refuse the update,
+// warnIfUnreachable warns if nothing responds at endpoint. After the warning, the update needs confirmation. It is not refused,
 // because customers may be able to reach the gate even if this machine cannot.
 func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) error {
 	s := o.Session

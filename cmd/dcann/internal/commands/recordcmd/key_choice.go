@@ -45,8 +45,8 @@ func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *re
 }
 
 // EditRecoveryDraft calls EditKeys on a draft that undoes operations. The draft may restore a key that signed one of those
-// operations. The user must then choose whether to keep that key and the record's listed keys. EditRecoveryDraft fails if the
-// flags make no choice.
+// operations. The user must then choose whether to keep the restored key, and whether to keep the record's listed keys.
+// EditRecoveryDraft fails if the flags do not state that choice.
 func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
 	additions ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
@@ -67,7 +67,8 @@ func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Repl
 }
 
 // RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. The rotation keys in
-// undoneSigners are suspect, because they signed the undone changes. A key in suspectKeys counts only if it can still sign in r.
+// undoneSigners may be compromised, because they signed the undone changes. A key in suspectKeys causes the error only if r still
+// allows that key to sign.
 func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
 	suspectKeys []registry.Key) error {
 	if c.Keep {

@@ -51,8 +51,8 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 	return MakeChangeCommand(c, &change, ChangeCommandOptions{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
-// maxRepairSteps is the maximum number of operations that a repair sends. The three are an unacknowledged operation from an
-// earlier run, an operation that restores the record, and a deactivation or move.
+// maxRepairSteps is the maximum number of operations that a repair sends. A repair may first resend an unacknowledged operation
+// from an earlier run, then restore the record, and finally deactivate or move it.
 const maxRepairSteps = 3
 
 var errNothingToUndo = errtag.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
@@ -116,8 +116,8 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 	return s.ReportSuccess(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
-// checkRepaired returns an error if nothing is left to sign, but the losses from the restore are not fully repaired. That can
-// happen after a recovery or after "dcann passport check --accept", because both set the old proof aside.
+// checkRepaired is called when nothing is left to sign. It returns an error if some losses from the restore are still unrepaired.
+// Losses can remain after a recovery or after "dcann passport check --accept", because both set the old proof aside.
 func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if err := revivedSheet(s, id, t); err != nil {
 		return err

@@ -12,8 +12,8 @@ import (
 )
 
 // unlistedSigner describes the signing key if verification failed because the trust file does not list that key. For any other
-// failure it returns "". The result is only for the error message. An old date in the bundle is no reason to trust the key,
-// because a thief with the key could choose any date.
+// failure it returns "". The result is only for the error message. The key stays untrusted even if the bundle is old, because a
+// thief with the key could put any date in the bundle.
 func unlistedSigner(b *proof.Bundle, trust *proof.Trust, refusal error) string {
 	checkpoint, err := b.Checkpoint()
 	if err != nil {

@@ -145,8 +145,8 @@ func registryURLs(trust *proof.Trust) (urls []string) {
 	return slices.Compact(urls)
 }
 
-// warnOfOtherURL warns if the URL that the trust file lists for key does not serve that key's log, for example because the server
-// was lost. This is not an error, because during a restore the public URL is not yet reachable.
+// warnOfOtherURL checks the URL that the trust file lists for key. It warns if that URL does not serve the key's log, for example
+// because the server was lost. This is not an error, because during a restore the public URL is not yet reachable.
 func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
 	_, rest, _ := strings.Cut(file, "log "+key)
 	url, _, _ := strings.Cut(rest, "\n")
@@ -204,8 +204,8 @@ func verifierKey(s *program.Session, arg, origin string) (string, error) {
 	return key, program.ClassifyConfigError(err)
 }
 
-// currentLog returns the log that the registry currently signs. c must make linearizable reads, so that it waits for a leader. A
-// restored node reports the old log's key until its first leader starts the new log.
+// currentLog returns the log that the registry currently signs. The client c must make linearizable reads, which wait for a
+// leader. The wait is needed because a restored node reports the old log's key until its first leader starts the new log.
 func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logDescription, error) {
 	key, err := c.CheckpointKey(ctx)
 	if errors.Is(err, client.ErrNoLog) {
@@ -243,8 +243,8 @@ func currentLog(ctx context.Context, s *program.Session, c *client.Client) (logD
 }
 
 // unconfirmedLog returns the newest log that the nodes report, for use when no leader can confirm the log. It queries all nodes,
-// because a node from before a restore may still be running. At least one node must report that no restore is pending, and none
-// may report a pending restore.
+// because a node from before a restore may still be running. It fails if any node reports a pending restore. It also fails if
+// none of the nodes says whether a restore is pending.
 func unconfirmedLog(ctx context.Context, s *program.Session, unconfirmed error) (logDescription, error) {
 	urls := strings.Split(s.Registry, ",")
 	descriptions := make([]wire.Registry, len(urls))

@@ -25,8 +25,8 @@ func firstTrust(keys []string, witnesses string) (string, error) {
 	return logs + stated.QuorumLines(), nil
 }
 
-// replaceLogs replaces one country's log lines in a valid trust file. It writes a new line for each key, and all keys must belong
-// to one log. The new lines keep the URL of the first replaced line.
+// replaceLogs replaces one country's log lines in a valid trust file, with one new line for each key. All keys must belong to the
+// same log. The new lines keep the URL of the first replaced line.
 func replaceLogs(old string, keys []string) (string, error) {
 	country := countryOfKey(keys[0])
 	var text strings.Builder

@@ -32,9 +32,9 @@ const (
 // fitQuorum returns a trust file that the registry's proofs can satisfy. The file's quorum is at least as strong as the quorum of
 // witnesses that the registry's voters require. fitQuorum also returns a notice for the user, which may be empty.
 //
-// A node's report can only strengthen a file. fitQuorum adds the registry's witnesses to a file that has none, and changes no
-// other file. The exception is a file with several countries, which gets no witnesses and so keeps a weaker quorum. One country's
-// quorum would reject the other countries' proofs.
+// A node's report can only strengthen a file. The only change that fitQuorum makes is to add the registry's witnesses to a file
+// that has none. It does not add them to a file with several countries, because one country's quorum would reject the other
+// countries' proofs. Such a file is the exception that keeps a weaker quorum.
 func fitQuorum(file string, log logDescription) (fitted, notice string, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
@@ -96,9 +96,9 @@ type quorums struct {
 	statedNames map[string]string // the registry's witness names, by key
 }
 
-// ownIsWeaker reports whether some set of witnesses is a quorum in the operator's file, but not in the registry's. It combines
-// the witnesses chosen so far with each subset of the remaining ones. The two files may name a witness differently. ownSigned
-// holds the chosen witnesses under the operator's names, and statedSigned holds them under the registry's names.
+// ownIsWeaker reports whether some set of witnesses is a quorum in the operator's trust file, but not in the registry's. It
+// combines the witnesses chosen so far with each subset of the remaining witnesses. The two files may name a witness differently.
+// ownSigned holds the chosen witnesses under the operator's names, and statedSigned holds them under the registry's names.
 func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
 	if q.stated.IsQuorum(statedSigned) {
 		return false

@@ -124,8 +124,8 @@ type grantFile struct {
 	file string
 }
 
-// addFile verifies a bundle, or queues a grant. It records a file's own failure in v.failures, and returns an error only if the
-// problem invalidates all results.
+// addFile verifies a bundle, or queues a grant. A failure that affects only this file is recorded in v.failures. addFile returns
+// an error only for a problem that invalidates all results.
 func (v *verifying) addFile(file string) error {
 	text, err := readArgument(v.session, file)
 	if err != nil {

@@ -61,8 +61,8 @@ func (k *keyFlags) apply(s *program.Session, entry *board.CountryChangeRequest) 
 	return nil
 }
 
-// dropKey adds one --drop-key value to entry.Drop. A key file does not show the key's role, so its key is dropped both as an
-// accreditation key and as a checkpoint key.
+// dropKey adds one --drop-key value to entry.Drop. If the value names a key file, the key's role is unknown. The key is then
+// dropped both as an accreditation key and as a checkpoint key.
 func dropKey(s *program.Session, entry *board.CountryChangeRequest, arg, origin string) error {
 	forms := []string{input.TrimSpaceAndQuotes(arg)}
 	if !strings.HasPrefix(forms[0], origin+"+") {

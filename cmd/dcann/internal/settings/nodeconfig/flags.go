@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// ClockOverride, if not nil, replaces the machine's clocks. Tests in virtual time set it, because the clock that measures time
-// since boot would otherwise run in real time.
+// ClockOverride, if not nil, replaces the machine's clocks. Tests that run in virtual time set it. Without the override, the
+// clock that measures time since boot would run in real time.
 var ClockOverride clock.Clocks
 
 // Settings are the flags of "dcann serve". They set node.Config, and control how the process logs and how it reports readiness.
