@@ -20,8 +20,8 @@ var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access to
 
 // addUserInfo adds the claims from the userinfo endpoint, because many identity providers omit them from the ID token. AD FS and
 // Entra ID can reject their own access token at that endpoint. addUserInfo then returns errUserInfoRefused, and the caller
-// continues with the ID token alone. An outage returns a different error, which fails the login, so that the holder does not get
-// an identity link with claims missing.
+// continues with the ID token alone. If the endpoint is down, addUserInfo returns a different error and the login fails. This
+// keeps the holder from getting an identity link with claims missing.
 func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
 	if l.oidc.UserInfoEndpoint() == "" {
 		return nil
@@ -69,9 +69,9 @@ func isFalse(flag any) bool { return flag == false || flag == "false" }
 // hasFlag reports whether OpenID Connect defines NAME_verified for a claim.
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
-// renamed maps the identity provider's claims to the attestor's claim names, and omits those marked as unverified. With
-// RequireVerified, it also omits a phone number or e-mail address that has no NAME_verified flag, and lists that claim in
-// unflagged.
+// renamed converts the identity provider's claim names to the attestor's, and omits the claims that are marked as unverified.
+// With RequireVerified, it also omits a phone number or e-mail address that has no NAME_verified flag. The result "unflagged"
+// lists the claims that were omitted for lack of a flag.
 func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
 	ours = maps.Clone(theirs)
 	for name, their := range l.Names {

@@ -142,8 +142,9 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	return l
 }
 
-// prepare checks that the coalition's verified record allows its offer, and signs the offer. The check matters during a
-// suspension: gates then reject the coalition's grants, so the table would be empty. A published table can never be replaced.
+// prepare checks that the coalition's verified record allows its offer, and signs the offer. The check stops a suspended
+// coalition from publishing. Gates reject such a coalition's grants, so its table would be empty, and a published table can never
+// be replaced.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {
 		c.note(func(s *Status) { s.Problem = textOf(err) })

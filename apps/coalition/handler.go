@@ -72,8 +72,8 @@ func (c *Coalition) Handler() http.Handler {
 	})
 }
 
-// join adds a member when the wallet redirects the holder's browser back with a grant. Polling alone would miss a new
-// member whose vault provider is not listed by Config.Providers.
+// join adds a member when the wallet redirects the holder's browser back with a grant. Polling alone would miss a new member
+// whose vault provider is not in Config.Providers.
 func (c *Coalition) join(r *http.Request) error {
 	ctx, cancel := context.WithTimeout(r.Context(), readTimeout)
 	defer cancel()

@@ -177,8 +177,8 @@ func TestOnlyFailedReadsAreRetried(t *testing.T) {
 	})
 }
 
-// With MaxMembers = 1, the first member takes the place of the second. By joining, one person would change two of the table's
-// counts, but the noise only hides a change in one count.
+// With MaxMembers = 1, only one of the two members can be counted. By joining, one person could displace the other and so change
+// two of the table's counts. The noise only hides a change in one count.
 func TestTableIsWithheldWhenMemberLimitIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -54,10 +54,11 @@ func (c *Coalition) Run(ctx context.Context) {
 }
 
 // PollAndPublish polls the gates once, and publishes the table of a period that has ended. If some answers cannot be read,
-// publishing is delayed for up to Config.Wait. The table is then published without them. Answers from an earlier count are not
-// reused, because their grants may have been revoked.
+// publishing is delayed for up to Config.Wait. The table is then published without those answers. Answers from an earlier count
+// are not reused, because their grants may have been revoked.
 //
-// A period that began before the marker file was created may already have a table. Only PublishTableNow can publish such a period.
+// A period that began before the marker file was created may already have a table. Only PublishTableNow can publish such a
+// period.
 func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	return c.exclusively(ctx, func() (err error) {
 		if err := c.prepare(ctx); err != nil {
@@ -102,9 +103,9 @@ func (c *Coalition) PollAndPublish(ctx context.Context) error {
 	})
 }
 
-// PublishTableNow publishes the next table now, even if its period has not ended. If some answers cannot be read or a gate has
-// too many members, it fails with kind Unavailable, unless allowPartial is set. It fails with kind Conflict if the current
-// period already has a table.
+// PublishTableNow publishes the next table now, even if its period has not ended. Without allowPartial, it fails with kind
+// Unavailable if some answers cannot be read or a gate has too many members. It fails with kind Conflict if the current period
+// already has a table.
 func (c *Coalition) PublishTableNow(ctx context.Context, allowPartial bool) (tally *TallyResult, _ error) {
 	err := c.exclusively(ctx, func() error {
 		prepareErr := c.prepare(ctx)
@@ -181,8 +182,8 @@ func tooManyMembersError(period compare.Period) error {
 
 // publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll.
 //
-// Members see every count in their access logs, so publish does not start a count that is certain to fail. It does count when a
-// gate has too many members, because counting removes ended grants and may bring that gate under the limit.
+// Members see every count in their access logs, so publish does not start a count that is certain to fail. A gate with too many
+// members does not prevent a count, because counting removes ended grants and may bring that gate under the limit.
 func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*TallyResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {

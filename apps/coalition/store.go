@@ -89,8 +89,8 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores a table, unless its period overlaps the previous table's. start is the beginning of the new period, and an
-// overlap is an error.
+// release stores the table of the period that begins at the given start time. It returns an error if that period overlaps the
+// previous table's period.
 //
 // A crash cannot produce two tables for one period: only this commit saves the counts, and the coalition serves them only after
 // the commit.

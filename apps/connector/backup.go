@@ -118,7 +118,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 }
 
 // Restore fills an empty store from a backup. If Restore fails, connectors refuse to open the store, and Restore can be run
-// again. Login keys are not restored, because the backup may hold keys that have since leaked and been replaced. The connector
+// again. Login keys are not restored, because they may have leaked and been replaced since the backup was made. The connector
 // generates new login keys.
 func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows) (BackupInfo, error) {
 	var format []byte

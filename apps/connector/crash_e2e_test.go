@@ -146,8 +146,8 @@ const verifier = "a-verifier-of-more-than-forty-three-characters"
 
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
-// logIn signs h in. The login starts at one connector and finishes at the other. After receiving an authorization code, logIn
-// never starts over: if the connector had lost the customer, a second login would hide the loss.
+// logIn signs h in. The login starts at one connector and finishes at the other. logIn never starts over once it has an
+// authorization code, because a second login would hide a connector's loss of the customer.
 func (s *fixture) logIn(h *holder) {
 	s.AdvanceClock(0) // publishes a new checkpoint
 	begin := s.connectors[0]

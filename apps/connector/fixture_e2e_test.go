@@ -203,8 +203,9 @@ type reply struct {
 	body []byte
 }
 
-// send sends a request to a connector, after starting the connector if necessary. A connector in s.victims is killed at a random
-// moment during one request in four. ok is false if the kill interrupted the request.
+// send sends a request to a connector, after starting the connector if necessary. If the connector is in s.victims, there is a
+// one in four chance that it is killed at a random moment during the request. The result "ok" is false if the kill interrupted
+// the request.
 func (s *fixture) send(p *process, kind string, jar http.CookieJar, r *http.Request) (_ reply, ok bool) {
 	s.Helper()
 	p.start(s.T)

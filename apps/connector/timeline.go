@@ -22,8 +22,8 @@ type timelineRow struct {
 	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible is the last backup time that was not in the far future. It is used instead of BackedUp while BackedUp is in the
-	// far future. The row still keeps BackedUp, because the current clock may be the one that is wrong.
+	// Credible is the last backup time that was not in the far future. While BackedUp is in the far future, the connector uses
+	// Credible instead. BackedUp is not overwritten, because it may be correct and the current clock may be wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 

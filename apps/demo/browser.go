@@ -86,7 +86,7 @@ func (b *browser) awaitText(ctx context.Context, url string, texts ...string) (s
 }
 
 // visit loads a page of the shop with the given fetcher, and prints the page's first line. It fails unless that line ends in the
-// wanted text.
+// text given as "want".
 func (b *browser) visit(ctx context.Context, fetch fetcher, url string, status int, want string) error {
 	b.sh.print("$ curl -sb $jar " + url)
 	text, err := fetch(ctx, b.sh.expand(url), status)

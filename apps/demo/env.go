@@ -89,8 +89,8 @@ func writeEnvJSON(sh *shell, file string) error {
 // publishSettings creates a settings file that disappears when the demo exits.
 //
 // Scripts wait until the file exists, so a stale file would mislead them. A killed demo cannot remove the file. On Linux the file
-// is therefore a symlink whose target passes through /proc/PID, which vanishes with the process. On other systems a stale file
-// remains, and only the process ID inside shows that it is stale.
+// is therefore a symlink to a path under /proc/PID, and that path vanishes with the process. On other systems a stale file
+// remains, and only the process ID in the file shows that it is stale.
 func publishSettings(sh *shell, file string, text []byte) error {
 	stored := sh.path(filepath.Base(file))
 	if err := durable.Create(stored, text, 0o600); err != nil {

@@ -105,8 +105,8 @@ func (h *handover) invite(file string) error {
 	return nil
 }
 
-// The demo's closing text lists the URLs to open: the registry's first, and then those of the applications. The README shows the
-// lookup in closingLookup, together with its response.
+// The demo's closing text lists the URLs to open: first the registry's, and then the applications'. The README repeats the lookup
+// command from closingLookup, and shows its response.
 const (
 	closingHead = `
 The demo keeps running until you press Ctrl-C.

@@ -47,8 +47,8 @@ func (s *servers) nodesOf(country string) []*process {
 	})
 }
 
-// open starts both countries and the shop. The home registry gets the given number of nodes. It returns a function that stops all
-// of the story's servers.
+// open starts both countries and the shop, and returns a function that stops all of the story's servers. The home registry gets
+// the given number of nodes.
 func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
 	defer func() {
 		if err != nil {
@@ -336,8 +336,8 @@ func (s *servers) openShop(ctx context.Context, domain string) (_ *shop.Shop, cl
 	}, nil
 }
 
-// walletURL returns the URL of the demo's wallet. It uses plain localhost, which every browser resolves, and which keeps the
-// demo's passkeys separate from those of a real wallet.
+// walletURL returns the URL of the demo's wallet. The host is plain "localhost", which every browser resolves. That host also
+// keeps the demo's passkeys separate from those of a real wallet.
 func (s *servers) walletURL() string { return "http://" + localhost(s.sh.vars["wallet"]) + "/" }
 
 // startSites starts the named sites, unless they are already running: "wallet" is the wallet's host, and "explorer" is a

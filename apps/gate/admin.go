@@ -42,8 +42,8 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 }
 
 // AssignFolder assigns a folder to a passport, under the given strandID. The provider chooses the folder, for example an
-// account's directory at the upstream. A folder name such as anna@example.org is not a valid strand path. For such a name, the
-// strand gets a random path that is mapped to the folder.
+// account's directory at the upstream. Some folder names, such as "anna@example.org", are not valid strand paths. For such a
+// name, the strand gets a random path that is mapped to the folder.
 //
 // AssignFolder is idempotent. A new assignment fails unless the registry proves that the passport is active.
 func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
@@ -81,8 +81,8 @@ func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
 // UnassignFolder undoes AssignFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
 // files untouched. The holder cannot undelete the folder, and the provider can assign it again immediately.
 //
-// UnassignFolder also works if the folder's assignment was lost in a restore, or if the folder was kept during an erasure because
-// its owner was uncertain.
+// UnassignFolder also works if the folder's assignment was lost in a restore. It works too on a folder that an erasure skipped
+// because the folder's owner was uncertain.
 func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
@@ -117,8 +117,8 @@ func (g *Gate) PromoteRestoredStore(ctx context.Context) error {
 	return g.ownership.PromoteCopyToOriginal(ctx)
 }
 
-// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds the digests
-// and checksums that files and grants from earlier releases lack. The gate runs the same check slowly in the background: see
+// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds missing
+// digests and checksums to the files and grants from earlier releases. The gate runs the same check slowly in the background: see
 // Config.ScrubEvery.
 func (g *Gate) CheckIntegrity(ctx context.Context) error {
 	return damage.NewIntegrityCheck(g.damages).CheckAllFiles(ctx)
@@ -133,9 +133,9 @@ func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
 func (g *Gate) DamagedFileCount() int64 { return g.damages.Count() }
 
-// FindOrphanedData returns a passport's blobs or upstream folders that no row refers to. If passport is empty, it returns those
-// of all passports. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream cannot list
-// folders.
+// FindOrphanedData finds the blobs and upstream folders that no row refers to. It returns those of the given passport, or of all
+// passports if the argument is empty. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream
+// cannot list folders.
 func (g *Gate) FindOrphanedData(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.FindByPassport(ctx, passport)
 }
@@ -182,9 +182,9 @@ func (g *Gate) WriteBackup(ctx context.Context, w io.Writer, withFiles bool) err
 	return backup.Write(ctx, w, g.damages, header, g.backupTempDirs())
 }
 
-// backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. The list always
-// includes the system's temporary directory, written as "", because a backup must work when the gate's own disk is full or has
-// failed. That directory cannot be the only candidate, because it is read-only in many containers.
+// backupTempDirs returns the candidate directories for a backup's temporary file, in order of preference. In the list, "" stands
+// for the system's temporary directory. That directory is always included, because a backup must work when the gate's own disk is
+// full or has failed. It cannot be the only candidate, because it is read-only in many containers.
 func (g *Gate) backupTempDirs() []string {
 	if os.Getenv("TMPDIR") != "" || !g.config.HasRoom() {
 		return []string{"", g.config.TempDir}

@@ -30,6 +30,7 @@ func (g *Gate) TimelineID(ctx context.Context) (string, error) {
 	return id, nil
 }
 
-// FlushJournal appends to the revocation journal any entries that may exist only in the store, for example after a failed write.
-// Call it before copying the journal. If it fails, the copy may lack revocations that the gate has acknowledged.
+// FlushJournal brings the revocation journal up to date. After a failed write, for example, some entries may exist only in the
+// store. Call FlushJournal before copying the journal. If the call fails, the copy may lack revocations that the gate has
+// acknowledged.
 func (g *Gate) FlushJournal(ctx context.Context) error { return g.maintenance.FlushJournal(ctx) }

@@ -249,9 +249,9 @@ func BenchmarkToken(b *testing.B) {
 	}, func(int) float64 { return perProcessorSecond(func(int) { ed25519.Verify(public, message, signature) }) })
 }
 
-// BenchmarkMillionGrants reads under random grants, and compares a store of a million grants with a store of a thousand. In each
-// store, only a thousand grants are really deposited. The benchmark creates the rest by copying those grants' rows under other
-// names.
+// BenchmarkMillionGrants reads data under randomly chosen grants. It compares a store of a million grants with a store of a
+// thousand. In each store, only a thousand grants are really deposited. The benchmark creates the rest by copying those grants'
+// rows under other names.
 func BenchmarkMillionGrants(b *testing.B) {
 	file := filepath.Join(b.TempDir(), "rows")
 	rows := must(boltdb.Open(file))

@@ -152,8 +152,8 @@ const (
 	lingerTimeout = 10 * time.Second
 )
 
-// drainBeforeError discards a short request body. It reports whether the body is still unread, in which case the caller must
-// call linger after it has written the error.
+// drainBeforeError discards a short request body. It reports whether the body is still unread. If so, the caller must write the
+// error response and then call c.linger.
 func (c *call) drainBeforeError() (unread bool) {
 	length := c.r.ContentLength
 	if length == 0 || c.r.ProtoMajor != 1 {

@@ -34,13 +34,14 @@ type Config struct {
 	// (its OAuth issuer).
 	Provider registry.ID
 
-	// Key signs receipts, and acceptances (statements that the vault stores a strand). The provider's record must list it as a
-	// signing key, under KeyID if that is not empty.
+	// Key signs receipts, and acceptances (statements that the vault stores a strand). The provider's record must list Key as a
+	// signing key. If KeyID is set, the key must be listed under that ID.
 	Key   jws.Signer
 	KeyID string
 
-	// ReloadKey returns the key that will replace Key. The gate switches to the new key once the provider's record lists it,
-	// under KeyID if that is not empty. ReloadKey may be nil. It is called for each request, so it must be fast.
+	// ReloadKey returns the key that will replace Key. The gate switches to the new key once the provider's record lists it. If
+	// KeyID is set, the new key must be listed under that ID. ReloadKey may be nil. It is called for each request, so it must be
+	// fast.
 	ReloadKey func() jws.Signer
 
 	// Trust and Resolver configure the resolver with which the gate fetches verified records from the registries. The gate
@@ -64,20 +65,21 @@ type Config struct {
 	// writes its file list to TempDir too, unless the environment variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate start once despite missing data (see ErrDataMissing), if that data was written before the given
-	// time. Setting AcceptLoss deletes nothing. The time must not be in the future, and has no effect once it is a day old.
+	// AcceptLoss lets the gate start once despite missing data (see ErrDataMissing). It covers only data that was written before
+	// the time in this field. Setting AcceptLoss deletes nothing. The time must not be in the future, and has no effect once it
+	// is a day old.
 	AcceptLoss time.Time
 
 	// LostParts lists the losses that AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, AcceptLoss applies
 	// only if exactly one part is lost.
 	LostParts []string
 
-	// SoleJournal declares that no other gate shares Rows. With this setting, a missing journal counts as data loss, unless no
-	// gate has run on the store yet.
+	// SoleJournal declares that no other gate shares Rows. With this setting, a missing journal counts as data loss if any gate
+	// has already run on the store.
 	SoleJournal bool
 
-	// FindEarlierStore is called if the store is new and the gate finds no trace of an earlier store. If the function finds such
-	// a trace elsewhere, it returns a sentence that describes the trace. Otherwise it returns "". It may be nil.
+	// FindEarlierStore is called if the store is new and the gate finds no trace of an earlier store. The function looks for such
+	// a trace elsewhere. It returns a sentence that describes the trace, or "" if there is none. FindEarlierStore may be nil.
 	FindEarlierStore func(context.Context) string
 
 	// NoticeTransport sends notices to the domains of companies. The default is fetch.NewTransport(nil), which allows only
@@ -96,8 +98,8 @@ type Config struct {
 	// Log receives the gate's own failures. Tokens, disclosures and passport IDs are never logged. Default: no logging.
 	Log *slog.Logger
 
-	// OnResponse is called after each request, for metrics. route is one of metadata, token, places, holder, grants, receipts,
-	// news, deleted, data and other. reason is empty on success. OnResponse must not block.
+	// OnResponse is called after each request, for metrics. The route is one of "metadata", "token", "places", "holder",
+	// "grants", "receipts", "news", "deleted", "data" and "other". The reason is empty on success. OnResponse must not block.
 	OnResponse func(route string, status int, reason grant.Reason, took time.Duration)
 }
 

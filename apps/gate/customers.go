@@ -21,8 +21,8 @@ import (
 
 // This file has the provider's operations on customers: invite, list, change, block and purge.
 //
-// A customer's account is the row with their usage and status. The trash keeps deleted files for some days. Blocks, purges and
-// erases are written to both the store and the revocation journal. The journal is replayed if the store is restored from a backup
+// A customer's account is the row with their usage and status. The trash keeps deleted files for some days. Each block, purge and
+// erasure is written to both the store and the revocation journal. The journal is replayed if the store is restored from a backup
 // or loses commits (a rollback).
 
 // Customers provides the operations with which a provider manages its customers. A rejected operation returns a *grant.Error
@@ -143,9 +143,9 @@ func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, ed
 	})
 }
 
-// PurgeTrash permanently removes the file versions that a customer has deleted or overwritten so far, which frees quota. It has
-// no HTTP route, because such a route would let a thief with the customer's device destroy the data. After a restore, replaying
-// the revocation journal purges the same versions again.
+// PurgeTrash frees quota by permanently removing the file versions that a customer has deleted or overwritten so far. It has no
+// HTTP route, because such a route would let a thief with the customer's device destroy the data. After a restore, replaying the
+// revocation journal purges the same versions again.
 func (cs *Customers) PurgeTrash(ctx context.Context, passport registry.ID) error {
 	if err := cs.readOnly.Check(); err != nil {
 		return err

@@ -19,8 +19,8 @@ type EraseResult struct {
 	Searching       bool  // a background search for leftover data is pending: see MaintenanceBacklog.Erasures
 	DeletionBlocked error // why the customer's file contents are not deleted yet, or nil
 
-	// GrantsPending says why the customer's grants have not ended yet, or is nil. The customer stays blocked, with the status
-	// "erasing", and the gate finishes the erase once the registry responds.
+	// GrantsPending says why the customer's grants have not ended yet. It is nil if they have ended. While it is set, the
+	// customer stays blocked, with the status "erasing". The gate finishes the erase once the registry responds.
 	GrantsPending error
 }
 
@@ -51,9 +51,9 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (hadData b
 	return done.Known, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// BeginErase is like Erase, but its cost does not grow with the vault's size. Unless IsVaultQuickToSearch is true, it does not
-// search for the customer's orphans, invitations and other leftover data. A background scan does that later, for all pending
-// erasures together.
+// BeginErase is like Erase, but its cost does not grow with the vault's size. It searches for the customer's orphans, invitations
+// and other leftover data only if IsVaultQuickToSearch is true. Otherwise a background scan does that search later, for all
+// pending erasures together.
 func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
 	small, _ := cs.IsVaultQuickToSearch(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)

@@ -123,8 +123,8 @@ func TestRemovedCustomerNeedsANewInvitation(t *testing.T) {
 	})
 }
 
-// Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, which makes 70
-// bytes here. Alice's a.txt (5 bytes) and six versions of b (10 bytes each) leave room for only 5 more bytes.
+// Overwritten versions stay in the trash for four days. Live files and the trash together may use twice the quota, or 70 bytes in
+// this test. Alice's a.txt (5 bytes) and six versions of the file "b" (10 bytes each) leave room for only 5 more bytes.
 func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 })

@@ -20,7 +20,7 @@ import (
 // backend, which is either the gate's own blob storage or an upstream.
 
 // dataHandlers serve the HTTP requests for files and folders. A request comes from the holder, from a company that has a grant,
-// or from an anonymous client if the holder has made an open grant, which lets anyone read.
+// or from an anonymous client. An anonymous client needs an open grant, with which the holder lets anyone read.
 type dataHandlers struct {
 	store   rows.Store
 	access  *grants.AccessChecker
@@ -35,8 +35,8 @@ type dataHandlers struct {
 
 // serve chooses the handler by the request's token and method. The route is the URL's path, relative to the gate's base URL.
 //
-// The route has been decoded once, so a %2F, as generated clients send it, is already a slash. Never decode it again, or clean
-// it: the access check and the backend must see the same path.
+// The route has already been URL-decoded once. Generated clients send a slash as "%2F", and here it is a slash again. Never
+// decode the route a second time, and never clean it: the access check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	b, err := h.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
@@ -69,8 +69,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	}
 
 	// A name such as "é" has two Unicode spellings. A read matches the file under either spelling. A write matches the other
-	// spelling only if the request opts in. That is for older wallets: when they move a strand, they copy each spelling as a
-	// separate file, and neither copy may overwrite the other.
+	// spelling only if the request opts in, because older wallets need exact matches. When such a wallet moves a strand, it
+	// copies each spelling as a separate file, and neither copy may overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
@@ -85,8 +85,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	w := &transfer{call: c}
 
-	// A move to another vault makes the folder read-only. The blob backend checks for that when it commits. A write to an
-	// upstream has no transaction, so check now, and again before the response begins.
+	// A move to another vault makes the folder read-only. The blob backend checks that the folder is writable when it commits. A
+	// write to an upstream has no transaction, so check now, and again before the response begins.
 	if !reading && h.upstream {
 		if err := writable(); err != nil {
 			return err
@@ -189,7 +189,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	p := a.Row.Content.Permission
 
 	// Do not try the other Unicode spelling if the grant has shapes. Such a grant covers only certain kinds of records, and
-	// files.ServeOnlyGrantedShapes selects their files by exact name.
+	// files.ServeOnlyGrantedShapes selects the files of those records by exact name.
 	if err == nil && len(p.Shapes) == 0 {
 		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
 	}

@@ -127,7 +127,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		}
 
 		// Add many rows, so that the erase frees many of the store's pages. Later writes may overwrite a few free pages by
-		// chance, but not this many. The test therefore passes only if the erase itself wipes them.
+		// chance, but not this many. The test therefore passes only if the erase itself wipes the freed pages.
 		s.noError(g.AddFiles(ctx, s.path, 200, func(i int) string { return fmt.Sprint(i, strings.Repeat("/her-own-diary", 70)) }))
 		cached := func() bool { // the cache is compressed, so filesWith cannot search it
 			key := resolver.SubjectKey(s.alice.ID.Country(), merkle.RecordKey(string(s.alice.ID)))

@@ -99,8 +99,9 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 	})
 }
 
-// CopyGrants fills the store with n grants for a benchmark. Grant i is a copy, under a new name, of all rows of the grant that
-// tokenOf(i) belongs to. CopyGrants returns tokens for the first copies. The argument "sample" is the number of tokens.
+// CopyGrants fills the store with n grants for a benchmark. To create grant i, it finds the grant for the token tokenOf(i), and
+// copies all of that grant's rows under a new name. CopyGrants returns tokens for the first copies. The argument "sample" is the
+// number of tokens.
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)
@@ -176,8 +177,8 @@ func folderOfCustomer(i int) rows.Folder {
 	return rows.Folder{Holder: CustomerID(i), ID: "p", Path: fmt.Sprintf("accounts/%07d", i), Created: 1, Used: true}
 }
 
-// AddCustomers fills the store with n customers. Each has a folder with filesEach empty files, named "0", "1" and so on. It
-// passes the name of each file's blob to the callback, so that the caller can store the blob if needed.
+// AddCustomers fills the store with n customers. Each has a folder with filesEach empty files, named "0", "1" and so on.
+// AddCustomers passes the name of each file's blob to the callback, so that the caller can store the blob if needed.
 func (g *Gate) AddCustomers(ctx context.Context, n, filesEach int, blob func(name string)) error {
 	add := func(t *rows.Txn, p rows.Folder) {
 		p.Usage = rows.Usage{Places: 1, Files: int64(filesEach)}

@@ -31,11 +31,11 @@ import (
 
 // This file opens and closes a Gate. assemble.go builds its components.
 //
-// A gate keeps its state in a store, which several gates of one provider may share. Each gate also has a file of its own, the
-// journal. The gate appends revocations and deletions to the journal, and replays them if the store loses commits.
+// A gate keeps its state in a store, which several gates of one provider may share. Each gate also has its own journal file. The
+// gate appends revocations and deletions to the journal, and replays them if the store loses commits.
 //
-// A gate's identity comes from the provider's record in the registry. It consists of the gate's URL (the issuer) and the ID of
-// its key.
+// A gate's identity comes from the provider's record in the registry. The identity consists of the gate's URL (the issuer) and
+// the ID of the gate's key.
 
 // ErrDataMissing means that the store, the journal, the files directory, the bucket or the upstream is missing data that the gate
 // once had. See Config.AcceptLoss.
@@ -193,8 +193,8 @@ func (g *Gate) Close() error {
 	return g.guard.Stop()
 }
 
-// ServeHTTP implements http.Handler. Route all requests for the issuer's host to it, with Host and path unchanged. It extends the
-// connection's deadlines during a file transfer.
+// ServeHTTP implements http.Handler. Route all requests for the issuer's host to the gate, with Host and path unchanged.
+// ServeHTTP extends the connection's deadlines during a file transfer.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) { g.handler.ServeHTTP(w, r) }
 
 // IssuerURL returns the gate's base URL, or "" until the provider's record has been verified.

@@ -228,8 +228,9 @@ func TestInvitationIsRedeemedOnceAcrossTwoGates(t *testing.T) {
 	})
 }
 
-// checkCodeWorksOnce issues concurrent invitations to one folder for several accounts. Several passports then try to redeem the
-// code at the same time. Exactly one invitation and one redemption must succeed.
+// checkCodeWorksOnce concurrently requests several invitations, each for a different account but the same folder. Exactly one
+// request must succeed. Several passports then try to redeem that invitation's code at the same time, and exactly one must
+// succeed.
 func checkCodeWorksOnce(s *scene, folder string) {
 	var all sync.WaitGroup
 	codes := make(chan string, 8)

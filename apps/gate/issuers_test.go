@@ -61,7 +61,7 @@ func (s *movingVault) list(urls ...string) {
 	s.vault.Update()
 }
 
-// sessionAt returns a session for a client that believes the given URL is the provider's first endpoint. The client checks the
+// sessionAt returns a session for a client that takes the given URL as the provider's first endpoint. The client checks the
 // issuer and the token's locations.
 func (s *movingVault) sessionAt(endpoint string) (*vault.Session, error) {
 	g, err := vault.Discover(s.Context(), s.vault.ID, &registry.Record{Endpoints: endpointsAt(endpoint)}, s.Transport)

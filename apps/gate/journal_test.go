@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Each gate appends revocations, deletions and similar changes to a journal, a file outside its store. If the store is rolled
-// back, as by a restore or a failover, the gate replays its journal so that none of those changes is undone.
+// Each gate appends revocations, deletions and similar changes to a journal, a file outside its store. A restore or a failover
+// can roll the store back. The gate then replays its journal, so that none of those changes is undone.
 
 // faultyRows is a store that a test can roll back to a snapshot, or make full.
 type faultyRows struct {
@@ -312,8 +312,8 @@ func TestRunningGateDetectsRollback(t *testing.T) {
 	}
 }
 
-// Uploads are not in the journal, so a rollback loses them. The holder is told the period of the loss, whether or not the gate
-// was running during the rollback.
+// Uploads are not in the journal, so a rollback loses them. The gate tells the holder which period was lost, even if the gate was
+// stopped during the rollback.
 func TestUploadsLostInRollbackAreReportedToHolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {

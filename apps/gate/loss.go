@@ -21,8 +21,8 @@ const (
 	PartJournal = rollback.PartJournal
 )
 
-// consentLife is how long Config.AcceptLoss stays valid. The gate records each use of the setting in the store, but the store
-// itself may be lost. The expiry prevents reuse in that case.
+// consentLife is how long Config.AcceptLoss stays valid. To prevent reuse of the setting, the gate records each use in the store.
+// If the store itself is lost, this time limit still prevents reuse.
 const consentLife = 24 * time.Hour
 
 // usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.
@@ -52,8 +52,8 @@ func readConsent(ctx context.Context, s rows.Store, c Config) (consent, error) {
 	return consent{c.AcceptLoss, c.LostParts}, nil
 }
 
-// check returns an error that reports all losses, unless the consent covers each of them. A consent that names no parts applies
-// only if there is exactly one loss.
+// check returns nil if the consent covers every loss. Otherwise it returns an error that reports all losses. A consent that names
+// no parts applies only if there is exactly one loss.
 func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 	if !c.at.IsZero() && c.parts == nil && len(losses) == 1 {
 		c.parts = []string{losses[0].Part}

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only its name. The
-// grant's company must still be able to learn that the grant has ended, but no one else may.
+// A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only the grant's
+// name. The grant's company must still be able to learn that the grant has ended. No one else may learn it.
 func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()

@@ -36,8 +36,8 @@ func TestFrozenFolderIsReadOnly(t *testing.T) {
 		ctx := s.Context()
 		shop := s.shopSession(s.giveGrant(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} }))
 
-		// The slow helper returns an upload that freezes the folder before its last byte is sent. The upload is large, so the
-		// client sends the body only after the gate has admitted the request.
+		// slow() returns an upload that freezes the folder just before the upload's last byte is sent. The upload is large, so
+		// the client sends the body only after the gate has admitted the request.
 		slow := func() vault.Upload {
 			const size = 1<<20 + 1
 			return vault.Upload{Body: io.MultiReader(io.LimitReader(zeroes{}, size), lastByte(s.freeze)), Size: size + 1}

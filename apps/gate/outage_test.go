@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record). A
-// call of auditedTransport.fail hands the responses for one record to a transportFault.
+// auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record).
+// After a call of auditedTransport.fail, the given transportFault writes the responses for the given record.
 type auditedTransport struct {
 	auditor *witness.Cosigner
 	next    http.RoundTripper
@@ -80,8 +80,8 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 	}), transport
 }
 
-// During a registry outage, the age of the last proof limits what is allowed: 5 minutes for anything new, an hour for reading
-// under a grant, and a day for revoking.
+// During a registry outage, the age of the last proof limits what is allowed. The proof may be up to 5 minutes old for anything
+// new, an hour old for reading under a grant, and a day old for revoking.
 func TestAccessIsLimitedByProofAgeDuringOutage(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{

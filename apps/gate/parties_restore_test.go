@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// afterRegistryRestore runs a test in which the registry is restored, and loses a change that the gate has seen. The gate is not
+// afterRegistryRestore runs a test in which a restore makes the registry lose a change that the gate has seen. The gate is not
 // restored. The test calls backUp to back up the registry, and gets a function that restores the backup.
 //
-// The test runs twice. After the restore, requests go to the same gate in one run, and to a new gate on the same store in the
-// other.
+// The test runs twice. In one run, the requests after the restore go to the same gate. In the other, they go to a new gate on the
+// same store.
 func afterRegistryRestore(t *testing.T, test func(s *scene, backUp func() (restore func()))) {
 	t.Parallel()
 	for _, name := range []string{"same gate", "sibling"} {

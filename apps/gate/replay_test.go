@@ -20,8 +20,9 @@ import (
 // lost deletes and undeletes, but not the writes.
 func TestJournalOrderDoesNotAffectReplayedFile(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		// The file must end up as version 1 if the history ends with that version, or with a lost version that overwrote it. The
-		// file must be absent if the holder deleted version 1 itself, or if the last step was a deletion.
+		// After the replay, the file must be at version 1 in two cases: the history ends with version 1, or it ends with a lost
+		// version that overwrote version 1. The file must be absent if the holder deleted version 1 itself, or if the last step
+		// was a deletion.
 		cases := []struct {
 			kept string // the steps before the snapshot
 			lost string // the steps after the snapshot, which the rollback loses
@@ -161,8 +162,9 @@ func TestRestoreWithoutJournalPostponesPurge(t *testing.T) {
 	})
 }
 
-// At first, the gates "a" and "b" are both running. The steps "start", "stop" and "revoke" apply to "b". The step "look" makes
-// "a" read the store, and "leave" stops "a". Finally the store is rolled back to the snapshot, and only "a" runs.
+// At first, the gates "a" and "b" are both running. The steps "start", "stop" and "revoke" apply to gate "b". The step "look"
+// makes gate "a" read the store, and the step "leave" stops gate "a". Finally the store is rolled back to the snapshot, and only
+// gate "a" runs.
 func TestRollbackPausesGrantsOnlyIfWritesMayBeMissing(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, c := range []struct {

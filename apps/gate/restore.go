@@ -34,7 +34,7 @@ const (
 // If a gate has used the bucket, Restore first watches the bucket for half a minute, and fails if that gate is still running.
 // Call Gate.PromoteRestoredStore once the restored gate replaces the original.
 //
-// After a failure no gate starts on the store, and Restore can be repeated.
+// If Restore fails, gates refuse to start on the store, and Restore can be run again.
 func Restore(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (RestoreResult, error) {
 	return backup.Restore(ctx, backupFile, to, blobs, o)
 }

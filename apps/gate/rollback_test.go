@@ -14,7 +14,7 @@ import (
 )
 
 // Each gate keeps a journal outside the shared store, and replays it after a rollback. Here a file was undeleted at gate "b",
-// which is stopped. Only b's journal records that, so gate "a" must postpone purging the file.
+// which is now stopped. Only the journal of gate "b" records the undelete, so gate "a" must postpone purging the file.
 func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
@@ -139,8 +139,8 @@ func TestDataLossIsReportedOnlyToAffectedHolders(t *testing.T) {
 		bob := s.NewPassport()
 		s.loseAFile()
 
-		// Bob has no folder. He is still told of the loss, because the rollback may have lost a folder of his. Once he joins as a
-		// new customer, the gate stops reporting the loss to him.
+		// Bob has no folder. The gate still reports the loss to him, because he might have had a folder before the rollback. Once
+		// he joins as a new customer, the gate stops reporting the loss to him.
 		s.equal("Bob's lost spans before he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 1)
 		bob.AddStrand(s.vault, "his", registry.Granted)
 		s.equal("Bob's lost spans after he joins", len(must(bob.SessionAt(s.vault).Holder(ctx)).Lost), 0)

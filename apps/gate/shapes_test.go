@@ -166,8 +166,8 @@ func (d caseInsensitiveDir) OpenFile(ctx context.Context, name string, flag int,
 	return d.Dir.OpenFile(ctx, d.find(name), flag, perm)
 }
 
-// The grant does not cover a file that is stored with capitals in its name, even if the upstream returns that file when asked for
-// the lower-case name.
+// The grant does not cover a file whose stored name has capitals. This holds even if the upstream returns that file for the
+// lower-case name.
 func TestShapesAreEnforcedAtCaseInsensitiveUpstream(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &webdav.Handler{FileSystem: caseInsensitiveDir{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
@@ -284,8 +284,8 @@ func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
 
-		// For a grant that is limited to shapes, the row stores the actions in a separate field. An earlier release reads only
-		// Content, so it finds no actions.
+		// If a grant is limited to shapes, its row has the actions in a separate field, outside Content. An earlier release reads
+		// only Content, so it finds no actions.
 		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
 		s.equal("issuer", row.Content.Iss, s.alice.ID)
 		s.equal("actions", len(row.Content.Actions), 0)

@@ -114,8 +114,8 @@ func TestSlowSignerDoesNotBlockOtherWrites(t *testing.T) {
 	})
 }
 
-// Forty reads of two strands start at once, under one grant. Together they must cause one signature for each strand, or a single
-// failed attempt while the signer is down.
+// Forty reads of two strands start at once, under one grant. Together they must cause one signature for each strand. While the
+// signer is down, they must cause only one failed attempt to sign.
 func TestParallelReadsShareOneReceiptSignature(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var module hardwareModule

@@ -19,8 +19,8 @@ import (
 // This file has the startup checks that keep a gate from running on the wrong or an empty store, for example when a disk is not
 // mounted (DESIGN.md, "The right store"). They compare data rather than addresses, so a provider can move a store.
 //
-// The main evidence is the marker file, which the gate keeps outside the store, next to its revocation journal. It records which
-// store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
+// The main evidence is the marker file, which the gate keeps outside the store, next to its revocation journal. The marker file
+// records which store the gate last used, and when the gate last wrote customer data. A provider whose data is really lost sets
 // Config.AcceptLoss (loss.go).
 //
 // Files at an upstream are checked while the gate runs (files/upstream_check.go).
@@ -132,8 +132,8 @@ func lostJournal(ctx context.Context, s rows.Store, c Config) (*rollback.Missing
 }
 
 // claimStore checks that the store belongs to this gate, and initialises an empty store. It returns the row that describes the
-// store, and the gate's last saved URL and key, which may be zero. A rejected store is left unchanged, so that it can still be
-// filled from a backup.
+// store. It also returns the gate's last saved URL and key, or zero if none were saved. A rejected store is left unchanged, so
+// that it can still be filled from a backup.
 func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (storeRow rows.StoreInfo, last rows.Identity, _ error) {
 	// Read the heartbeat before the store. With the opposite order, a running gate could write a heartbeat between the two reads,
 	// and the heartbeat would look newer than the store.
@@ -233,8 +233,8 @@ const findStore = `Mount the data disk, correct the setting data or store, or ru
 // maxProbes limits the number of blobs that a startup check examines.
 const maxProbes = 100
 
-// signOfEarlierStore returns evidence that the gate had another store before this empty one, or "". It detects a missing disk
-// even if the journal and the marker file have disappeared with that disk.
+// signOfEarlierStore returns evidence that the gate had another store before this empty one. It returns "" if there is no
+// evidence. It detects a missing disk even if the journal and the marker file have disappeared with that disk.
 func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	var sign string
 	if c.Blobs != nil {
@@ -300,7 +300,7 @@ func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.MissingDa
 }
 
 // sampleFiles calls fn for the first files in the store, and then for one file in every rows.PageSize, so that the sample covers
-// several customers. It skips files that are known to be damaged, or whose loss the provider has accepted.
+// several customers. It skips files that are known to be damaged, and files that were written before an accepted loss.
 func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) error {
 	var lossAcceptedUntil int64
 	if _, err := s.Read(ctx, rows.KeyLoss, &lossAcceptedUntil); err != nil {

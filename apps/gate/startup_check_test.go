@@ -260,8 +260,8 @@ func checkAcceptLoss(s storeScene) {
 	s.equal("lost spans", len(s.lostSpans()), 1)
 }
 
-// checkAcceptLossIsScoped checks that accepting the loss of the revocation journal does not also accept a loss of the files,
-// whether at the same time or later.
+// checkAcceptLossIsScoped accepts the loss of the revocation journal. It checks that this consent does not cover a loss of the
+// files, whether that loss happens at the same time or later.
 func checkAcceptLossIsScoped(s storeScene) {
 	withFiles := s.vault.Config
 	withFiles.SoleJournal = true

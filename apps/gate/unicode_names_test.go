@@ -64,8 +64,8 @@ func checkPercent(s *scene) {
 	_, got := s.send(s.holder(), "GET", s.path+"/Annual%2520Report.pdf", "")
 	s.equal("content", got, "encoded")
 
-	// Older clients reject a listing that has %20 in a name. The raw listing therefore replaces the percent sign with the
-	// look-alike U+2052, and the file can be read under that name too.
+	// Older clients reject a listing that has "%20" in a name. In the raw listing, the gate therefore replaces the percent sign
+	// with the look-alike U+2052. The file can be read under that changed name too.
 	_, listing := s.send(s.holder(), "GET", s.path+"/", "")
 	s.contains(listing, `"Annual⁒20Report.pdf"`)
 	s.notContains(listing, "%")

@@ -370,8 +370,8 @@ func TestMoveDeletesUpstreamFilesOneByOne(t *testing.T) {
 	})
 }
 
-// A small folder can move immediately. A large one must wait for the full upstream test, which continues after the request that
-// started it has returned.
+// A small folder can move immediately. A large one must wait for the full upstream test. A request starts that test, and the test
+// keeps running after the request has returned.
 func TestMoveWaitsForSlowUpstreamCheck(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})

@@ -49,8 +49,8 @@ func inFuture(value any, now time.Time) bool {
 
 var ibanForm = regexp.MustCompile(`^[A-Z]{2}[0-9]{2}[A-Z0-9]{11,30}$`)
 
-// cause explains why a normalised value was rejected. It returns nil if CheckClaim's error is specific enough. The explanation is
-// logged, so it must not contain the value.
+// cause explains why a normalised value was rejected. It returns nil if CheckClaim's error is specific enough. The explanation
+// must not contain the rejected value, because it is written to the server log.
 func cause(name string, value any) error {
 	switch text, _ := value.(string); {
 	case name != "iban":

@@ -30,9 +30,9 @@ type Client struct {
 	ahead     time.Duration // how far the attestor's clock is ahead of the local clock
 }
 
-// DiscoverAttestor fetches an attestor's metadata from domain, which must come from the attestor's verified record. The attestor can
-// point its domain at any address, so the transport should block requests to internal hosts. Redirects are never followed. The
-// error's kind is NotFound or Unavailable.
+// DiscoverAttestor fetches an attestor's metadata from the given domain. The caller must take that domain from the attestor's
+// verified record. The attestor can point its domain at any address, so the transport should block requests to internal hosts.
+// Redirects are never followed. The error's kind is NotFound or Unavailable.
 func DiscoverAttestor(ctx context.Context, attestorID registry.ID, domain string, transport http.RoundTripper) (*Client, error) {
 	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
 		"ask that attestor to send you the link as a file", attestorID, domain)
@@ -111,9 +111,8 @@ func (l *Login) owns(answer url.Values) bool {
 	return subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(l.state)) == 1
 }
 
-// Finish redeems the authorization code in the redirect's query, and returns the attestation without verifying it. It must be
-// given a signer for one of the passport's auth keys. The error has the reason ReasonAccountAlreadyLinked, or the kind Forbidden or
-// Unavailable.
+// Finish redeems the authorization code in callbackQuery, and returns the attestation without verifying it. The signer must hold
+// one of the passport's auth keys. The error has the reason ReasonAccountAlreadyLinked, or the kind Forbidden or Unavailable.
 func (l *Login) Finish(ctx context.Context, callbackQuery url.Values, signer grant.Signer) (*grant.Attestation, error) {
 	a := l.attestor
 	switch {

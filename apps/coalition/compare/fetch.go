@@ -22,7 +22,7 @@ type CoalitionClient struct {
 }
 
 // FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the
-// digest in the offer. The "coalition" parameter must hold the verified record of id.
+// digest in the offer. The "coalition" parameter must hold the verified record of the company with the given ID.
 //
 // A coalition can point its domain at any address, so the transport must block requests to internal hosts. The error's kind is
 // NotFound if the company is not a coalition.

@@ -5,8 +5,8 @@ import "math"
 // MinGroupSize is the smallest group for which a rank is computed.
 const MinGroupSize = 200
 
-// GroupFilter selects members by their answers. Each key is a question in Questions.By, and its value holds the indexes of the
-// first and last selected range. A question that is not in the map matches every range.
+// GroupFilter selects members by their answers. Each key is a question in Questions.By. Each value holds the indexes of the first
+// and last range selected for that question. If a question is not in the map, all of its ranges are selected.
 type GroupFilter map[string][2]int
 
 // Distribution is a group's histogram over the ranges of RankedQuestionName. SizeError and CountError are two standard deviations of

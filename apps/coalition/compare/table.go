@@ -90,8 +90,8 @@ func (t *Table) flatten(text jsontext.Value, names []string) bool {
 var periodPattern = regexp.MustCompile(`^\d{4}(-(Q[1-4]|0[1-9]|1[0-2]))?$`)
 
 // VerifyTable parses a signed table, and checks that it is for these questions. The table must be signed by a signing key in the
-// coalition's record, which the caller must have verified. If the key is retired, the table must have been issued before the
-// retirement. The error's kind is TooLarge, Invalid or BadSignature.
+// coalition's record. The caller must already have verified that record. If the key is retired, the table must have been issued
+// before the retirement. The error's kind is TooLarge, Invalid or BadSignature.
 func (q *Questions) VerifyTable(signedTable string, coalition registry.ID, record *registry.Record) (*Table, error) {
 	m, err := jws.Parse(jws.Normalize([]byte(strings.TrimSpace(signedTable))), MaxTableSize)
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 // TestResponsesMatchOpenAPI triggers every successful response that openapi.yaml lists, and the fixture validates each response
 // against that file.
 //
-// In the arguments of expect, a leading "!" marks a string that must be absent. The first argument of send is an application's
-// secret, "shop" or "blog"; get uses "shop". Every holder has the file a.txt, which contains "hello". A buyer also has the
-// purchases a (2020-01) and b (futureMonth), and one invalid line.
+// In the arguments of s.send(...).expect, a leading "!" marks a string that must be absent. The first argument of s.send is an
+// application's secret, "shop" or "blog". s.get always uses "shop". Every holder has the file a.txt, which contains "hello". A
+// buyer also has one invalid line and two purchases: "a" in 2020-01, and "b" in futureMonth.
 func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newFixture(t)
 	s.accreditForPhones()
@@ -132,9 +132,9 @@ func TestBadRequestsAreRejected(t *testing.T) {
 	s.get(h.apiPath+"/records/purchase?permission=x").expect(403, permanentError("no-permission"))
 }
 
-// An application gets only what its scopes allow, even if the grant allows more. The admit helper takes a holder, an application
-// and its scopes. The scope "recent" covers purchases since last month, "read" only reads purchases, and "drop" only appends
-// files.
+// An application gets only what its scopes allow, even if the grant allows more. s.admit takes a holder, an application and the
+// application's scopes. The scope "recent" covers purchases since last month. The scope "read" only allows reading purchases, and
+// "drop" only allows appending files.
 func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)

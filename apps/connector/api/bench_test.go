@@ -67,9 +67,9 @@ func BenchmarkFile(b *testing.B) {
 	b.ReportMetric(plain.Seconds()/connector.Seconds(), "of-proxy")
 }
 
-// BenchmarkExport compares an export with the same requests sent straight to the gates: a token, a listing and twelve files for
-// each customer. The export should take at most twice as long. The memory metric is how much the whole process grows, including
-// the gates.
+// BenchmarkExport compares an export with the same requests sent straight to the gates. For each customer, those requests fetch a
+// token, a listing and twelve files. The export should take at most twice as long. The memory metric is the growth of the whole
+// process, in which the gates also run.
 func BenchmarkExport(b *testing.B) {
 	s := newFixture(b)
 	byVault := map[*gatetest.Vault][]*holder{}

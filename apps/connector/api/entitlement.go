@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// entitlement is what an application may do under one grant. The grant itself may allow more: at a login, the wallet reuses any
-// earlier grant that covers the request, even a grant that was given for another application.
+// entitlement is what an application may do under one grant. The grant itself may allow more, because a login can reuse any
+// earlier grant that covers the request. The wallet may even reuse a grant that was given for another application.
 type entitlement struct {
 	*customers.Permission
 	// scopes holds the application's scopes, each limited to what the grant allows. They are not merged, so that one scope's
@@ -81,11 +81,11 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// entitlements returns an entitlement for each grant with at least one scope that satisfies the need. Each entitlement holds only
-// those scopes. If no grant matches, entitlements returns an error.
+// entitlements returns an entitlement for each grant that has a scope that satisfies the given need. Each entitlement holds only
+// the scopes that satisfy it. If no grant matches, entitlements returns an error.
 //
-// Active grants come first. Within each state, grants are sorted by most months covered, and then newest first. Ended grants are
-// omitted, but if all matching grants have ended, the result is the newest one.
+// Active grants come first. Among grants in the same state, those that cover more months come first, and ties go to the newest.
+// Ended grants are omitted, but if all matching grants have ended, the result is the newest one.
 func (c *call) entitlements(customer *customers.Customer, what string, met need) (found []entitlement, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {
@@ -118,9 +118,9 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// access opens vault sessions for the entitlements that satisfy the need. On success, it returns between one and limit
-// entitlements. It skips a grant that the vault rejects permanently. If a vault has an outage, access fails, because skipping the
-// grant would leave the response silently incomplete.
+// access opens vault sessions for the entitlements that satisfy the given need. On success, it returns at least one entitlement,
+// and no more than the given limit. It skips a grant that the vault rejects permanently. If a vault has an outage, the call
+// fails, because skipping the grant would leave the response silently incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
 	if err != nil {

@@ -126,8 +126,8 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	}
 }
 
-// An export resumes a file only if the file is its own output, and is unfinished and unedited. The test makes a vault fail, so
-// that the first run stays unfinished.
+// An export resumes a file only if the file is the unedited output of an unfinished export. The test makes a vault fail, so that
+// the first run stays unfinished.
 func TestExportResumesOnlyItsOwnUnfinishedFile(t *testing.T) {
 	s := newFixture(t)
 	s.newBuyer(s.vault)

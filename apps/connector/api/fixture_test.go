@@ -179,8 +179,8 @@ func (s *fixture) put(h *holder, name, text string) {
 	}
 }
 
-// intercept routes a request for the vault to the handler h if its "METHOD /path" contains the given substring. All other
-// requests go to the gate.
+// intercept routes some of the vault's requests to the handler h: those whose "METHOD /path" contains the given substring. All
+// other requests go to the gate.
 func intercept(v *gatetest.Vault, part string, h http.HandlerFunc) {
 	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.Method+" "+r.URL.Path, part) {

@@ -64,7 +64,7 @@ func TestAppendWithSameIdempotencyKeyIsStoredOnce(t *testing.T) {
 	s.post(to, "k", "[\n"+purchase("f", "2021-03")+"]").expect(201, "2021-03.")
 }
 
-// An idempotency key is locked while its request runs, until the connector's lease expires. The holder starts with one file, so 2
+// An idempotency key stays locked until its request ends or the connector's lease expires. The holder starts with one file, so 2
 // files mean that the upload was stored once.
 func TestIdempotencyKeyIsLockedAcrossConnectors(t *testing.T) {
 	s := newFixture(t)

@@ -62,8 +62,8 @@ var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge,
 // sent sets t.Sent, unless err shows that the gate stored nothing.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
 
-// once runs an append at most once per idempotency key, and writes the response. If the key already has a stored response, once
-// replays that response. Otherwise it calls the given function, which keeps running even if the application disconnects.
+// once runs an append at most once per idempotency key, and writes the response. If the key already has a stored response, that
+// response is replayed. Otherwise the given function is called, and it keeps running even if the application disconnects.
 func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {

@@ -124,8 +124,8 @@ func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 	return seen
 }
 
-// expectStoredOnce checks that the gate has the file named in the response, and that the append was stored only once. A retried
-// record may be in two files, but must be read back once.
+// expectStoredOnce checks that the gate has the file named in the response, and that the append was stored only once. After a
+// retry, a record may be in two files, but the API must return it only once.
 func (p *proxyFixture) expectStoredOnce(a answer, id, month string) {
 	files := rogue.Must(p.customer.SessionAt(p.vault).Files(p.Context(), p.customer.path))
 	named := false

@@ -42,8 +42,8 @@ func (s *Store) VaultAccess(ctx context.Context, application string, passport re
 	}
 }
 
-// connect renews the token of the vault session a. If a is nil, connect opens a new session. It then updates the permission from
-// the vault's response.
+// connect renews the token of the given vault session, or opens a new session if that argument is nil. In both cases, it then
+// updates the permission from the vault's response.
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
 	if a == nil {
@@ -77,8 +77,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	}
 	a, refusal := resume(ctx, g)
 
-	// Drop the cached session, because the vault may allow less than before. Keep the session during an outage, because a read
-	// could not open a new one.
+	// Drop the cached session, because the vault may allow less than before. During an outage, keep the cached session, because a
+	// read would be unable to open a new one.
 	if !IsOutage(refusal) {
 		s.accesses.Invalidate(p.Grant)
 	}
@@ -154,8 +154,8 @@ func (s *Store) EndPermission(ctx context.Context, application string, passport 
 	})
 }
 
-// RemoveCustomer removes a customer from an application, with all events about that customer, delivered or not. It gives up the
-// customer's permissions as EndPermission does, but raises no event. The error may be ErrNotFound.
+// RemoveCustomer removes a customer from an application. It deletes all events about that customer, even undelivered ones. It
+// gives up the customer's permissions as EndPermission does, but raises no event. The error may be ErrNotFound.
 func (s *Store) RemoveCustomer(ctx context.Context, application string, passport registry.ID) error {
 	return s.release(ctx, application, passport, func(p *person, c *account) {
 		for _, r := range scan[bool](p.t, aboutKey(application, passport), "", all) {

@@ -137,8 +137,8 @@ type Permission struct {
 // Expires returns the expiry time of the current grant.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DataDeletionDeadline returns the deadline for deleting the data that was read under a permission. The clock starts when either
-// the permission or the passport ends, and runs for the promised retention period, if any. If neither has ended, the result is
+// DataDeletionDeadline returns the deadline for deleting the data that was read under a permission. The deadline is the end of
+// the permission or the passport, whichever came first, plus any promised retention period. If neither has ended, the result is
 // the zero time.
 func (p *Permission) DataDeletionDeadline() time.Time {
 	end := p.Closed
@@ -201,9 +201,9 @@ type GrantRef struct {
 	Grant    grant.Name
 }
 
-// precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The grants in between may
-// be unknown, but all grants in a succession share one nonce. After a move from a dead vault, g.Replaces may even be older than
-// the current grant.
+// precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The connector need not
+// know the grants in between, because all grants in a succession share one nonce. After a move from a dead vault, g.Replaces may
+// even name a grant that is older than the current one.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
 	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // a successor issued after the expiry is too late

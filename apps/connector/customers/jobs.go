@@ -53,8 +53,8 @@ type Job struct {
 const localLane = "local"
 
 // Bulk work on all customers runs in separate lanes, so that it never delays incoming changes. The name of such a lane is one of
-// these prefixes, followed by the provider or country. Scans and rechecks have different lanes. In a shared lane, each page of a
-// scan would wait for all overdue rechecks.
+// these prefixes, followed by the provider or country. Scans and rechecks have different lanes. If they shared a lane, each page
+// of a scan would wait for all overdue rechecks.
 const (
 	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
 	recheckLanes = "recheck:" // the repeated checks of suspended permissions
@@ -143,8 +143,8 @@ const longestWait = 48 * time.Hour
 
 func (t *tx) dueJobs(lane string, limit int) (due []Job) {
 	for _, r := range scan[Job](t, jobs+lane+"/", "", limit) {
-		// Only ApplyDeadlines and CheckPassport jobs are scheduled more than longestWait ahead. Any other job that is due so late
-		// must have been scheduled by a connector whose clock was ahead, so run it now.
+		// Only ApplyDeadlines and CheckPassport jobs are scheduled more than longestWait ahead. If any other job is due that far
+		// ahead, it was scheduled by a connector whose clock was fast. Run such a job now.
 		misdated := r.Value.Kind != ApplyDeadlines && r.Value.Kind != CheckPassport && r.Value.Due.Sub(t.now) > longestWait
 		if !r.Value.Due.After(t.now) || misdated {
 			due = append(due, r.Value)
@@ -254,17 +254,17 @@ func (q JobQueue) checkGrant(ctx context.Context, j Job) error {
 
 const (
 	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so that a dead host causes a dial
-	// error. It is shorter than the request timeout, so that a slow gate hits endGrantTimeout first, and is not mistaken for a
-	// dead one.
+	// error. It is shorter than the request timeout, so that it expires first when a gate is slow. A slow gate is therefore not
+	// mistaken for a dead one.
 	endGrantTimeout = 20 * time.Second
 
 	// endGrantRetries allows about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.
 	endGrantRetries = 36
 )
 
-// endGrant runs when another vault reports that the holder revoked the grant's successor. That vault must not be able to end a
-// working grant, so endGrant first queries the grant's own vault. If the query fails, but the grant's vault may still come back,
-// endGrant returns the error so that the job is retried.
+// endGrant runs when another vault reports that the holder revoked the grant's successor. The reporting vault must not be able to
+// end a working grant, so endGrant first queries the grant's own vault. If that vault is down but may still come back, endGrant
+// returns the error so that the job is retried.
 func (q JobQueue) endGrant(ctx context.Context, j Job) error {
 	held, err := q.permissionUsing(ctx, j.GrantRef())
 	if err != nil || held == nil {
@@ -389,7 +389,7 @@ type PassportStatus struct {
 	FinalAt time.Time // when a deactivation that can still be undone becomes final
 }
 
-// ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record, and records whether the
+// ApplyPassportStatus ends the sign-ins whose keys are retired or missing in the holder's record. It also stores whether the
 // passport has ended. The status must come from a proof that was requested at or after proofRequestedAt.
 //
 // A sign-in after proofRequestedAt may use a key that is newer than the proof. Such a sign-in is kept, and another job checks it.

@@ -68,8 +68,8 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// Check the grant again, because it may have been revoked since the caller verified it. The connector would have
-			// ignored the receipt for that revocation, because no permission used the grant yet.
+			// Check the grant again, because it may have been revoked since the caller verified it. No permission used the grant
+			// until now, so the connector would have ignored the receipt for such a revocation.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -189,8 +189,9 @@ func (c *account) applyDeadlines() {
 }
 
 func (c *account) signIn(key jws.Multikey) {
-	// Check a new key again shortly. A login accepts a removed key until the registry publishes the removal. The event stream may
-	// have reported the removal before this sign-in was stored.
+	// Check a new key again shortly, because the holder may already have removed it. A login accepts a removed key until the
+	// registry publishes the removal. If the event stream reported the removal before this sign-in was stored, nothing else would
+	// end the sign-in.
 	if !c.IsSignedInWith(key) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(10*time.Second)))
 	}
@@ -249,7 +250,8 @@ func (c *account) storeSuccessor(g *grant.Grant) bool {
 }
 
 // applyWorkingGrant updates p after a vault has issued a token for the verified grant g. If g is a successor, it becomes p's
-// current grant. If g is already the current grant, a suspended p resumes, unless the registry has proved the passport inactive.
+// current grant. If g is already the current grant and p is suspended, p resumes. However, p stays suspended if the registry has
+// proved the passport inactive.
 func (c *account) applyWorkingGrant(p *Permission, g *grant.Grant) {
 	if p.Grant == g.Name && !p.State.Ended() && p.lacksText() {
 		p.keepText(g)
@@ -308,7 +310,8 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 // applyPassport applies the passport's status. The status must come from a proof that was requested at or after the given time.
 //
 // If the passport is not active, each live permission is suspended. A permission gets a deletion deadline only once the passport
-// has ended permanently. If the passport is active again, the permission resumes, and a job checks its grant at the vault.
+// has ended permanently. If the passport is active again, each such permission resumes, and a job checks the permission's grant
+// at the vault.
 func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {

@@ -41,9 +41,9 @@ type formatRow struct {
 	Format  int         `json:"format"`
 	Company registry.ID `json:"company"`
 
-	// Webhooks lists every application that was ever configured on a connector of this store, and whether it has a webhook.
-	// During a rolling restart, the connectors' settings can differ. The list lets each connector update the customers of all
-	// applications, even those missing from its own settings.
+	// Webhooks lists every application that was ever configured on a connector of this store. The value is true if the
+	// application has a webhook. During a rolling restart, the connectors' settings can differ. With this list, a connector can
+	// update the customers of an application that is missing from its own settings.
 	Webhooks map[string]bool `json:"webhooks"`
 }
 

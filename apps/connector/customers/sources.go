@@ -184,7 +184,8 @@ func (t *tx) receipt(ref GrantRef, r *grant.Receipt) {
 }
 
 // successorRevoked schedules an EndGrant job for each permission whose successor grant was revoked before the connector could
-// fetch the successor. After a move from a dead vault, o.Replaces may be older than the permission's current grant.
+// fetch the successor. After a move from a dead vault, o.Replaces may name a grant that is older than the permission's current
+// one.
 func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
 		return
@@ -220,9 +221,9 @@ func (s FeedStore) FollowEventStream(ctx context.Context, country registry.Count
 	})
 }
 
-// UnfollowEventStream deletes a cursor that a restored registry rejects. It then schedules a scan of all customers, which makes
-// the connector follow the stream again. The scan waits in the same lane as the checks that it schedules, so checks are added no
-// faster than the registry serves them.
+// UnfollowEventStream deletes a country's cursor after a restored registry has rejected it. It then schedules a scan of all
+// customers, which makes the connector follow the stream again. The scan shares a lane with the checks that it schedules, so it
+// cannot add checks faster than the registry answers them.
 func (s FeedStore) UnfollowEventStream(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))

@@ -27,9 +27,9 @@ import (
 
 // ProgressFileSuffix is appended to the file name of an unfinished export to form the name of its progress file.
 //
-// The progress file's first line describes the export. Each further line is "SIZE CRC CUSTOMER": the first SIZE bytes of the
-// export end with that customer's records, and have this CRC-32. A line is written only after those bytes are synced. A later run
-// truncates the export to the size in the last complete line, so there are no duplicates or gaps.
+// The progress file's first line describes the export. Each further line is "SIZE CRC CUSTOMER". CRC is the CRC-32 of the
+// export's first SIZE bytes, and those bytes end with the records of CUSTOMER. A line is written only after those bytes are
+// synced. A later run truncates the export to the size in the last complete line, so there are no duplicates or gaps.
 const ProgressFileSuffix = ".progress"
 
 // output is the export file and its progress file. It is safe for concurrent use.

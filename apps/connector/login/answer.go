@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// These rate limits (per second, and burst size) apply when a wallet response that no passport has signed invalidates a login
-// (see Provider.burn). Anyone can send such a response, and each invalidation writes a row. The limits keep those rows below
-// about 16,000 per connector.
+// Anyone can invalidate a login with a wallet response that no passport has signed (see Provider.burn), and each invalidation
+// writes a row. These rate limits keep the number of such rows below about 16,000 per connector. Each pair is a rate per second
+// and a burst size.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400

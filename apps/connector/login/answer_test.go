@@ -170,8 +170,8 @@ func TestAnonymousRequestsDoNotFillTheStore(t *testing.T) {
 		}
 	}
 
-	// All addresses share a rate limit of 400 responses. The ten logins above are sent again, and count against the limit a
-	// second time without adding rows. The total is therefore 400 - 10 = 390 rows.
+	// All addresses share a rate limit of 400 responses. The responses to the ten logins above are sent again. They count against
+	// the limit a second time, but add no rows. The total is therefore 400 - 10 = 390 rows.
 	sendAnswersFrom(func(i int) string { return fmt.Sprintf("198.18.%d.%d:1", i/256, i%256) }, 390)
 
 	// A genuine wallet response in the wrong browser still invalidates its login when the rate limits are exhausted.

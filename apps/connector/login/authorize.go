@@ -123,8 +123,8 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 
 // readHint restricts a login to the subject of its id_token_hint, if it has one (OpenID Connect Core, 3.1.2.2).
 //
-// It checks neither the expiry nor the signature, because an application's session can outlive the key. A forged hint
-// gains nothing: it can only make the login fail.
+// It checks neither the hint's expiry nor its signature, because an application's session can outlive the key that signed the
+// hint. A forged hint is harmless: it can only make the login fail.
 func (p *Provider) readHint(l *login, hint string) error {
 	if hint == "" {
 		return nil
@@ -250,8 +250,8 @@ func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 	return nil
 }
 
-// loginOf returns the login with this ID. The login must have started in the same browser, must not have expired, and
-// its redirect URI must still be configured.
+// loginOf returns the login with this ID. The login must have started in the same browser, and must not have expired. Its
+// redirect URI must still be configured.
 func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bool) {
 	l := new(login)
 	if !keys.decrypt(asCookie, p.jar.get(r, cookieLogin+id), l) || l.ID != id || !p.now().Before(l.expires()) {
@@ -262,7 +262,7 @@ func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bo
 }
 
 // choose redirects the browser to the chosen wallet, or back to the application if the holder pressed Cancel. Another site cannot
-// forge this request, because it does not know the login's ID.
+// forge this request without knowing the login's ID.
 func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	l, ok := p.loginOf(r, keys, r.PostFormValue("login"))
 	if !ok {

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A request with a bad client or redirect URI gets an error page. All other errors are redirected to the application. The
-// authorize helper sends a valid request, with the given name-value pairs as overrides.
+// A request with a bad client or redirect URI gets an error page. All other errors are redirected to the application. b.authorize
+// sends a valid request, with the given name-value pairs as overrides.
 func TestAuthorizeRejectsBadRequests(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()

@@ -73,8 +73,8 @@ func (p *Provider) currentRecord(ctx context.Context, a *accessClaims, shape str
 	return nil, nil
 }
 
-// addClaims copies a record's fields to the claims. It copies only the fields that belong to the record's shape, because the
-// holder writes the record and could add a field such as "sub" or "email_verified".
+// addClaims copies a record's fields to the claims. It copies only the fields that belong to the record's shape. The holder
+// controls the record's content, and could otherwise inject a claim such as "sub" or "email_verified".
 func addClaims(claims map[string]any, shape string, record []byte) {
 	var name struct {
 		Name   string `json:"name"`

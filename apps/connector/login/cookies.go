@@ -13,8 +13,8 @@ const (
 	cookieLogin  = "dcann-login-"
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked is present if the last login succeeded. Each login starts by deleting this cookie. If the holder then
-	// declines, or the wallet is gone, the next login shows the choice of wallets again.
+	// cookieWorked is present if the last login succeeded. Each login starts by deleting this cookie. If a login fails because
+	// the holder declines or the wallet is gone, the next login therefore shows the choice of wallets again.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour
@@ -68,8 +68,8 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, addLogin deletes the oldest ones. The response
-// header may not have room for every deletion, so the largest of those cookies are deleted first.
+// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, addLogin deletes the oldest ones. It deletes them
+// in order of size, largest first, because the response header may not have room for every deletion.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, encrypted string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })

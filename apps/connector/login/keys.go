@@ -25,9 +25,9 @@ import (
 )
 
 const (
-	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications have cached it
-	// before its first use. It stays published for one period after its use ends. Periods are numbered from the Unix epoch, so
-	// connectors agree on the key without a leader.
+	// keyPeriod is how long one key is used for signing. A key is published one period early, so that applications can cache the
+	// key before it is used. The key stays published for one period after its use ends. Periods are numbered from the Unix epoch,
+	// so connectors agree on the key without a leader.
 	keyPeriod = 30 * 24 * time.Hour
 
 	// rereadKeys is how long the keys are cached. They must be reread, because another connector may replace them.

@@ -87,8 +87,8 @@ type choice struct {
 	Last bool
 }
 
-// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. Other clients send no Sec-Fetch-Dest,
-// and for them it returns false.
+// inBackground reports whether a browser is loading the URL as a subresource or a prefetch. It returns false for clients that are
+// not browsers, because they send no Sec-Fetch-Dest.
 //
 // An iframe counts as background, unless its request has prompt=none. A request with prompt=none is harmless, because it always
 // fails without starting a login.

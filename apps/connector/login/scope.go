@@ -32,9 +32,9 @@ type Scopes map[string]Scope
 // ShapesByStandardScope maps the standard OpenID Connect scopes to shapes.
 var ShapesByStandardScope = map[string]string{"profile": "name", "email": "email", "address": "address"}
 
-// BuildGrantRequest combines the named scopes into one grant request. The request has all their actions, classes, shapes and
-// links, the longest history and the shortest lifetime. It is an error if the scopes conflict, for example in purpose or terms.
-// The result is empty for "openid" alone.
+// BuildGrantRequest combines the named scopes into one grant request. The request has the actions, classes, shapes and links of
+// all the scopes. It takes the longest history and the shortest lifetime among them. It is an error if the scopes conflict, for
+// example in purpose or terms. The result is empty for "openid" alone.
 func (s Scopes) BuildGrantRequest(scopeNames []string, now time.Time) (ask grant.Ask, _ error) {
 	var first, firstWithData string
 	var months []int

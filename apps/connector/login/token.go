@@ -95,7 +95,8 @@ func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentia
 }
 
 // normaliseSecret rejects a request that has the client secret in its URL. It also URL-encodes the secret in Basic credentials,
-// unless the client has done so. RFC 6749 requires that encoding and zitadel/oidc expects it, but many clients omit it.
+// unless the client has already encoded it. Many clients omit this encoding, although RFC 6749 requires it and zitadel/oidc
+// expects it.
 func (p *Provider) normaliseSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {

@@ -141,8 +141,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		if _, ok := followed[home]; ok {
 			return nil
 		}
-		// Another job may have started following the event stream first, from a cursor that is later than this proof. Loop and
-		// fetch the record again, so that no change between the proof and that cursor is missed.
+		// Another job may have started following the event stream first, from a cursor that is later than this proof. The stream
+		// would then miss the changes between the proof and that cursor, so the loop fetches the record again.
 		if err := c.Store.FeedStore().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}

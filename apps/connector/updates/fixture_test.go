@@ -265,8 +265,8 @@ func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	return next
 }
 
-// passAtGates advances the clock like AdvanceClock, for tests in which the connector then requests a token. It first sleeps until
-// the connector has forgotten the gates' clock offsets.
+// passAtGates first sleeps until the connector has forgotten the gates' clock offsets, and then calls AdvanceClock. Use it if the
+// connector will request a token after the clock has advanced.
 func (s *fixture) passAtGates(d time.Duration) {
 	time.Sleep(11 * time.Minute)
 	s.AdvanceClock(d)
@@ -289,8 +289,8 @@ func (s *fixture) drain(v *gatetest.Vault) {
 	s.awaitJobs()
 }
 
-// expectEvents waits for the webhooks about a holder, and fails unless they have exactly the given types. It also fails if the
-// store has further events about the holder. It returns the last event.
+// expectEvents waits for the webhooks about a holder, and checks that they have exactly the given types. It also checks that the
+// store has no further events about the holder. It returns the last event.
 func (s *fixture) expectEvents(h *holder, types ...string) (last customers.EventData) {
 	s.Helper()
 	about := func(all []customers.Event) (got []string) {

@@ -107,8 +107,8 @@ func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 	})
 }
 
-// The old vault is down and cannot report the successor grants, so the connector must match them itself. It must not accept a
-// successor that widens the grant, or that replaces a revoked grant.
+// The old vault is down and cannot report the successor grants, so the connector itself must match each successor to its old
+// grant. The connector must reject a successor that allows more than the old grant, or that replaces a revoked grant.
 func TestSuccessorGrantIsValidatedWithoutOldVault(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -22,8 +22,8 @@ const (
 	// of the rate that a registry or a gate allows one address by default.
 	routinePerSecond = 100
 
-	// busyPause is how long scans and rechecks pause after a busy hardware security module has rejected a job. The pause leaves
-	// the module free for sign-ins and reads.
+	// busyPause is how long scans and rechecks pause after a job has failed because the hardware security module was busy. The
+	// pause leaves the module free for sign-ins and reads.
 	busyPause = 10 * time.Second
 
 	// A failed job backs off for 1, 2, 4… seconds, up to an hour. With these attempt limits, a job is dropped after about a month
@@ -164,8 +164,8 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	return r.config.Store.JobQueue().Do(ctx, j)
 }
 
-// inspect fetches a grant, and saves it if the grant replaces a known grant or accepts an offer. It ignores other grants, because
-// a login saves its own grant.
+// inspect fetches a grant, and saves it if it replaces a known grant or accepts an offer. Any other grant is ignored, because the
+// login that requested such a grant saves it.
 func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
 	queue := r.config.Store.JobQueue()
 	if held, err := queue.IsGrantInUse(ctx, ref); held || err != nil {

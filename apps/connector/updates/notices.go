@@ -15,15 +15,15 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// notices handles the notices with which vaults announce changes. A notice is not trusted, and contains no address. It only makes
-// the connector read the grant feed of a provider whose accreditation the registry proves.
+// notices handles the notices that vaults send to announce changes. A notice is not trusted, and contains no address. It only
+// makes the connector read a provider's grant feed, and only if the registry proves that the provider is accredited.
 type notices struct {
 	config Config
 	vaults *vaults
 	counts *counts
 
 	// A notice about an unknown provider costs a registry lookup, so such notices are rate-limited. The limit per sender keeps
-	// one sender from using up the total.
+	// one sender from using up the limit that all senders share.
 	bySender *limit.RateLimiter
 	total    *limit.TokenBuckets[struct{}]
 }

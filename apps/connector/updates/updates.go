@@ -1,6 +1,7 @@
 // Package updates keeps a connector's customers up to date. It reads each vault's grant feed on every notice and at a slow
-// polling interval (vaults.go). It follows the registries' event streams for changes to customers' keys (feeds.go). Both kinds of
-// reader queue jobs, which jobs.go runs. The package also publishes the company's offers (offers.go).
+// polling interval (vaults.go). It follows the registries' event streams for changes to customers' keys (feeds.go). The readers
+// of these feeds and streams add jobs to a queue, and jobs.go runs the jobs. The package also publishes the company's offers
+// (offers.go).
 //
 // Each vault and each country has its own goroutines, so none blocks another. Every connector handles notices. If several
 // connectors share a store, only the leader polls, follows registries and runs jobs.

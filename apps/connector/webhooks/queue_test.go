@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/apps/connector/customers"
 )
 
-// The application is down for ten minutes, and returns a Retry-After of one hour for customer c. Then revocations arrive for
-// customers a and c. Only c's events must keep waiting.
+// The application is down for ten minutes, and returns a Retry-After of one hour for customer "c". Then revocations arrive for
+// customers "a" and "c". The events of "c" must keep waiting, and all others must be delivered.
 func TestRevocationSkipsBackoffUnlessRetryAfterWasSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool

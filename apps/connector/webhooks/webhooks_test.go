@@ -225,8 +225,8 @@ func TestRetriesAreAlmostAsFastAsFirstAttempts(t *testing.T) {
 	})
 }
 
-// The last of 320 customers revokes a grant while every customer's first event is still queued, either for its first attempt or
-// for a retry. That customer's events must be delivered ahead of the others.
+// Each of 320 customers has an event in the queue, waiting for its first attempt or for a retry. The last customer then revokes a
+// grant. That customer's events must be delivered ahead of the others.
 func TestRevocationIsDeliveredWithPriority(t *testing.T) {
 	for _, outage := range []bool{false, true} {
 		withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {

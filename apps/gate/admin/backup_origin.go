@@ -9,8 +9,9 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// originFile is the path of a file in which a gate records its timeline, so that its revocation journal can be backed up while
-// the gate is stopped. The journal's ID does not identify the timeline, because a test restore may run on a copy of the journal.
+// originFile is the path of a file in which a gate records its timeline. The file makes it possible to back up the revocation
+// journal while the gate is stopped. The journal's ID does not identify the timeline, because a test restore may run on a copy of
+// the journal.
 type originFile string
 
 func originBeside(journal string) originFile { return originFile(journal + ".origin") }
@@ -46,6 +47,6 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	return nil
 }
 
-// remove deletes the file. If a gate cannot update the file, it must delete the file. The old content may describe another gate,
-// if the file was copied along with that gate's journal.
+// remove deletes the file. A gate that cannot update the file must delete it, because the old content may describe another gate.
+// That happens if the file was copied along with the other gate's journal.
 func (f originFile) remove() { _ = os.Remove(string(f)) }

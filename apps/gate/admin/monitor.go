@@ -45,7 +45,7 @@ type health struct {
 	checks readiness.List
 	inodes inodes
 	// reserved is the URL path of the gate's own routes. It is the issuer's path followed by "dcann/". Until the issuer is known,
-	// its path is taken to be "/".
+	// the path is "/dcann/".
 	reserved string
 	at       time.Time
 }

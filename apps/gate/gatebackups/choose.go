@@ -88,8 +88,8 @@ const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If th
 // given by --timeline. By default, it adds those of the timelines that the gate has served.
 //
 // Without --timeline, it fails if another timeline has entries that js lacks. Only the operator knows whether those entries come
-// from a test restore or from a gate whose machine was lost. The failure is only a warning if the gate has served no timeline and
-// changesNothing is set, as for a plan or a test restore.
+// from a test restore or from a gate whose machine was lost. If the gate has served no timeline and changesNothing is set,
+// addOwnJournals warns instead of failing. A plan and a test restore both set changesNothing.
 func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
@@ -130,8 +130,8 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 }
 
 // addJournals adds the journals of the backup's timeline to js. If another timeline has entries that are newer than the backup,
-// the operator must choose whether to replay them. They may come from a test restore, or from a real gate whose revocations must
-// be kept. File names do not show which.
+// the operator must choose whether to replay them. The entries may come from a test restore, or from a real gate whose
+// revocations must be kept. File names do not show where they come from.
 func addJournals(ch *backups.RestoreSelector, plan backups.RestorePlan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
 	c := plan.Catalog.FilterBySeriesPrefix(plan.Timeline.Owner)
@@ -175,8 +175,9 @@ func undecidedError(b backups.Backup, others []backups.Timeline, replay string) 
 		"If that gate served your customers, repeat the command with %s", backups.FormatTimelines(others), without, with)
 }
 
-// warnOfPlainCopies warns about each plain copy of a journal that has no change files. Release 0.14.0 wrote such copies, for
-// example. A restore does not select plain copies automatically, because they do not say which provider they belong to.
+// warnOfPlainCopies warns about each unencrypted copy of a journal, if that journal has no change files. Release 0.14.0 wrote
+// such copies, for example. A restore does not select these copies automatically, because they do not say which provider they
+// belong to.
 func warnOfPlainCopies(c backups.Catalog, env backups.Env) {
 	stored := byJournal(c.JournalChanges)
 	for _, f := range c.UnencryptedJournalCopies() {

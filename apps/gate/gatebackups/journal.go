@@ -99,7 +99,7 @@ func linkChangeFiles(all []changeFile) changeFileTree {
 }
 
 // displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an encrypted file
-// is preferred, because no backup job writes unencrypted files to a bucket.
+// is preferred, because backup jobs write only encrypted files to buckets.
 func displaces(p, older changeFile) bool {
 	if p.IsInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()
@@ -118,8 +118,8 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 }
 
 // FindChangeFileNewerThanJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
-// none. It checks the files in fileNames, and the one from uptime.RollbackEvidenceFile. It skips a file that is from another
-// timeline, is dated in the future, or has a time for which uptime.IsExpectedBackupTime is true.
+// none. It checks the files in fileNames, and the one from uptime.RollbackEvidenceFile. It skips files that are from another
+// timeline or are dated in the future. It also skips a file if uptime.IsExpectedBackupTime accepts the file's time.
 func FindChangeFileNewerThanJournal(fileNames []string, journal io.ReaderAt, origin backups.JournalOrigin, uptime *lastbackup.UptimeHistory) string {
 	files := append(backups.FilesFromNames(fileNames...), backups.File{Name: uptime.RollbackEvidenceFile()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {

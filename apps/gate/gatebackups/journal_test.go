@@ -285,8 +285,8 @@ func TestRestoreAsksForTimelineIfJournalsAreAmbiguous(t *testing.T) {
 	f.backUp(firstGate, "1")
 	f.backUp(backups.JournalOrigin{Journal: "foreign", Owner: "gate-b", Timeline: "cccccccccccc"}, "9")
 
-	// A timeline without a backup may come from a test restore or from a real one. The operator must choose, unless the restore
-	// is given that timeline's live journal.
+	// A timeline without a backup may come from a test restore or from a real restore. The operator must choose whether to replay
+	// it, unless the restore is given that timeline's live journal.
 	later := f.copy(laterGate, "2")
 	f.expectRefusal("with --timeline aaaaaaaaaaaa to leave out")
 	f.expectRefusal("with --timeline aaaaaaaaaaaa --replay " + text.ShellQuote(later))

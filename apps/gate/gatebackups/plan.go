@@ -165,8 +165,8 @@ func (p *RestorePlan) chooseBackup(ctx context.Context) error {
 
 func (p *RestorePlan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
 
-// checkIsOwn returns an error if there are several timelines and the latest may not be this gate's. A test restore could have
-// created that timeline while the gate was down.
+// checkIsOwn returns an error if there are several timelines, and the latest one might not belong to this gate. A test restore
+// could have created that timeline while the gate was down.
 func (p *RestorePlan) checkIsOwn(plan backups.RestorePlan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
 	all := append(plan.Earlier, plan.Timeline)
@@ -184,7 +184,8 @@ func (p *RestorePlan) checkIsOwn(plan backups.RestorePlan) error {
 }
 
 // withFurtherChangeFiles returns c plus the change files from two more places: the gate's backup-dir, and the directory of each
-// plain journal copy. A backup may have been copied elsewhere, and restoring it without those files would undo later erasures.
+// plain journal copy. The backup may have been copied to a place that lacks those change files. Restoring it without them would
+// undo later erasures.
 func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Catalog) backups.Catalog {
 	ch := p.choice
 	if more := ch.ListExtraFilesInBackupDir(ctx, c); len(more.JournalChanges) > 0 {
@@ -201,7 +202,7 @@ func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Cata
 }
 
 // withChangeFiles returns c plus the change files that only the second catalog has. It also adds the second catalog's backups,
-// which are needed to date the timelines of those files.
+// because their times show when the timelines of the added files were in use.
 func withChangeFiles(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}
 	for _, p := range c.JournalChanges {
@@ -321,8 +322,8 @@ func (p *RestorePlan) addJournal(ctx context.Context, location string) error {
 	return nil
 }
 
-// findPlainCopies records which files in p.sources.Live are only plain copies of a lost journal. It also records their
-// directories, where change files may have later entries.
+// findPlainCopies records which files in p.sources.Live are only plain copies of a lost journal. It also records the directory of
+// each copy, because change files in that directory may have later entries.
 func (p *RestorePlan) findPlainCopies() {
 	for _, f := range p.sources.Live {
 		id, err := JournalID(f) // if f is not a journal, the replay will report the error
@@ -422,8 +423,8 @@ func (p *RestorePlan) describeCopy(c JournalCopy) string {
 
 const withoutFilesSuffix = "-without-files"
 
-// BackupSeriesName returns the name of a gate's backup series. Backups without files form a separate series, so that they never
-// cause a backup with files to expire.
+// BackupSeriesName returns the name of a gate's backup series. Backups without files form a separate series, so that retention
+// never deletes a backup with files in favour of one without.
 func BackupSeriesName(provider registry.ID, withFiles bool) string {
 	if withFiles {
 		return backups.OrganisationSeriesName("gate", provider)

@@ -125,8 +125,8 @@ func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	}
 }
 
-// When backups are made in quick succession, each is named after the next unused second. Retention deletes old backups, so
-// earlier names become free again. A restore must still choose the backup that was made last.
+// When backups are made in quick succession, each takes the next unused second as the time in its name. Retention deletes old
+// backups, so earlier names become free again. A restore must still choose the backup that was made last.
 func TestRestoreChoosesLatestBackupWithinSameSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)
@@ -241,8 +241,8 @@ func TestReplayCanBeStoppedAtGivenChangeFile(t *testing.T) {
 	}
 }
 
-// A test restore ran while the gate was down, so its timeline is the latest and does not overlap with the gate's. A restore must
-// not choose it automatically.
+// A test restore ran while the gate was down. The test restore's timeline is therefore the latest, and does not overlap with the
+// gate's. A real restore must not choose that timeline automatically.
 func TestTimelineOfTestRestoreIsNotChosenAutomatically(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
@@ -258,8 +258,8 @@ func TestTimelineOfTestRestoreIsNotChosenAutomatically(t *testing.T) {
 	_, err := f.plan(Options{IsTestRestore: true})
 	check(t, err)
 
-	// The operator need not choose if the gate ran on the latest timeline. The same holds if the gate's timeline has no backup
-	// yet, as happens just after a restore.
+	// The operator need not choose a timeline in two cases: the gate ran on the latest timeline, or the gate's timeline has no
+	// backup yet. The second case arises just after a restore.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
 		_, err := f.plan(Options{ServedTimelines: []string{served}})
 		check(t, err)

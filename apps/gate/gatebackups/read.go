@@ -119,8 +119,8 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		}
 	}
 
-	// An unreadable change file was bypassed only because other files could replace it. Fail if those files have since proved
-	// damaged. The unreadable file may be intact, and must not be dropped.
+	// An unreadable change file was bypassed only because other files could replace it. Fail if those replacements have turned
+	// out to be damaged. The unreadable file may be intact, and must not be dropped.
 	for _, p := range bypassed {
 		if len(js.detour(p.changeFile)) == 0 {
 			return p.err

@@ -32,7 +32,8 @@ type JournalSource struct {
 	Compare func(path string) error
 
 	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. Without this
-	// rule, a forgotten backup timer would extend a dead timeline, which would then overlap with the next timeline.
+	// rule, a forgotten backup timer would keep extending the stopped gate's timeline, which would then overlap with the next
+	// one.
 	Stopped bool
 
 	// Incomplete means that File may lack entries that the gate has acknowledged. A change file is then stored only if the

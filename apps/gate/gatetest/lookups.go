@@ -10,7 +10,8 @@ import (
 )
 
 // underWay counts the in-flight registry lookups of a world's gates, including background lookups. The clock must not jump during
-// a lookup: the gate would reject the response as stale, cache that failure, and return it to the test.
+// a lookup. After a jump, the gate would reject the response as stale and cache the failure, and the test would get that cached
+// failure.
 type underWay struct {
 	mu    sync.Mutex
 	count int

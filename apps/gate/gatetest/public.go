@@ -29,9 +29,9 @@ func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 // and their channels must not belong to a bubble.
 var makeCoders sync.Once
 
-// NewWithHTTPS is like NewForSynctest, but its gates have https URLs. Tests of company code need such URLs, because for
-// http://localhost that code bypasses its transport and dials real sockets. World.Transport reaches these gates without TLS, and
-// also carries their notices.
+// NewWithHTTPS is like NewForSynctest, but its gates have https URLs. Tests of company code need such URLs. With an
+// http://localhost URL, company code would bypass its transport and dial real sockets. World.Transport reaches these gates
+// without TLS, and also carries their notices.
 func NewWithHTTPS(t testing.TB) *World {
 	w := NewForSynctest(t)
 	w.public = true

@@ -66,8 +66,9 @@ func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
 	return row, found
 }
 
-// expireIfInDoubt expires an invitation that carries folders, if the gate has since been restored without one of its revocation
-// journals. The missing journal may have recorded that the invitation was redeemed or cancelled.
+// expireIfInDoubt expires an invitation that carries folders, if an incomplete restore happened after the invitation was issued.
+// Such a restore lacked one of the gate's revocation journals. The missing journal may have recorded that the invitation was
+// redeemed or cancelled.
 func (row *InvitationRow) expireIfInDoubt(t *rows.Txn) {
 	if len(row.Folders) == 0 {
 		return
@@ -86,8 +87,8 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// InvitationJournalAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
-// cancellations and redemptions. Its first 12 characters are the invitation's ID.
+// InvitationJournalAlias returns the hash that identifies an invitation in the revocation journal. A restore replays
+// cancellations and redemptions from that journal. The first 12 characters of the hash are the invitation's ID.
 func InvitationJournalAlias(codeHash string) string {
 	return rows.HashedAlias(rows.PrefixInvitation, codeHash)
 }
@@ -235,8 +236,8 @@ func (is *Invitations) Cancel(ctx context.Context, invitationID string) error {
 	})
 }
 
-// hashOf returns the code hash of the invitation with this ID. Invitations from earlier releases have no ID row, so it falls back
-// to a full scan.
+// hashOf returns the code hash of the invitation with this ID. If there is no ID row, hashOf scans all invitations, because
+// earlier releases wrote no such row.
 func (is *Invitations) hashOf(ctx context.Context, id string) (hash string, _ error) {
 	if _, err := hex.DecodeString(id); err != nil || len(id) != idLength {
 		return "", errNoInvitation
@@ -304,8 +305,8 @@ func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.A
 	return nil
 }
 
-// Redeem consumes the code of an invitation that carries folders, and returns those folders. The caller must assign the folders
-// in the same transaction, unless alreadyRedeemed is true. That result means that this passport redeemed the code earlier.
+// Redeem consumes the code of an invitation that carries folders, and returns those folders. alreadyRedeemed is true if this
+// passport redeemed the code earlier. If it is false, the caller must assign the folders in the same transaction.
 func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_ []InvitedFolder, alreadyRedeemed bool, _ error) {
 	hash := hashOfCode(code)
 	t.Lock(rows.PrefixInvitation + hash)

@@ -54,8 +54,8 @@ func (r InvitationRequest) matches(row InvitationRow) bool {
 }
 
 // hasFolders is the value of the rows.PrefixInvitation row for an invitation that carries folders. That row normally holds the
-// expiry time. A 0.21.0 gate cannot decode hasFolders as a time, so it fails the request instead of admitting the customer
-// without the folders.
+// expiry time. A 0.21.0 gate cannot decode hasFolders as a time, and so rejects the request. Without this value, such a gate
+// would admit the customer and ignore the folders.
 const hasFolders = "has folders"
 
 // listedAccount is an entry in the account index. It holds the hash of the account's latest invitation, and the ID of the last
@@ -102,9 +102,9 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest)
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// MatchEarlierInvitation looks up the account named by r.Profile.Label, and returns the account's open or redeemed invitation
-// from an earlier bulk run. It also marks the account as seen in the current run. It fails if the account appears twice in the
-// current run, or if the invitation differs from r.
+// MatchEarlierInvitation looks up the account named by r.Profile.Label. It returns the invitation that an earlier bulk run issued
+// for that account, if the invitation is open or redeemed. It also marks the account as seen in the current run. It fails if the
+// account appears twice in the current run, or if the invitation differs from r.
 func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, bulkRunID string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {

@@ -56,8 +56,8 @@ func (m *UsageMeter) Add(holder registry.ID, bytesSent, bytesReceived int64) {
 	m.unsaved[holder] = traffic{old.sent + bytesSent, old.received + bytesReceived}
 }
 
-// Save adds the in-memory counts to the current month's rows. After a failure, counts that were certainly not stored are kept for
-// the next call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
+// Save adds the in-memory counts to the current month's rows. If a commit has certainly failed, its counts are kept for the next
+// call. If the outcome of a commit is unknown, its counts are dropped, so that nothing is billed twice.
 func (m *UsageMeter) Save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
@@ -120,8 +120,8 @@ func (m *UsageMeter) MonthlyStorageScan() storewalk.Pass {
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyStorageScanStages}
 }
 
-// MonthDueForStorageScan returns the current month if MonthlyStorageScan still has to run for it. It returns "" if this month's
-// scan has finished, or if no registry proof has yet confirmed that the month has begun.
+// MonthDueForStorageScan returns the current month if MonthlyStorageScan still has to run for that month. It returns "" if this
+// month's scan has finished. It also returns "" until a registry proof confirms that the month has begun.
 func (m *UsageMeter) MonthDueForStorageScan(ctx context.Context) (string, error) {
 	month := m.now().UTC().Format(MonthLayout)
 	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months

@@ -64,7 +64,7 @@ type CustomerRow struct {
 func (c *CustomerRow) FailClosed() { *c = CustomerRow{} }
 
 // JournalAlias returns the hash that identifies this customer in the revocation journal. A customer who joins again gets a new
-// alias, so that replaying their earlier erasure does not affect them.
+// alias, so that a replay of the earlier erasure does not erase the customer again.
 func (c CustomerRow) JournalAlias(passport registry.ID) string {
 	return rows.HashedAlias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
@@ -94,8 +94,8 @@ func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
 }
 
 // CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit.
-// Live data plus trash must stay within twice the limit. If only the second rule is broken, the error's text and its RetryAfter
-// say when enough trash will have been purged.
+// Live data plus trash must stay within twice the limit. If only the second rule is broken, the error says when enough trash will
+// have been purged. That time is in both the error's text and its RetryAfter.
 func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // the amount by which live data plus trash would exceed twice the limit
 	limits := []struct {

@@ -40,8 +40,8 @@ type Result struct {
 	// Replayed is the number of other journal entries that were applied: deletions, removals, blocks, and their reversals.
 	Replayed int `json:"replayed"`
 
-	// Paused is the number of grants that are paused until their holders confirm them, because a revocation journal was missing,
-	// too short, or only a copy. The Journals method reports which journal.
+	// Paused is the number of grants that are paused until their holders confirm them. A restore pauses grants if a revocation
+	// journal was missing, too short, or only a copy. The JournalReports method says which journal.
 	Paused int `json:"paused"`
 
 	// Damaged is the number of files that were damaged or missing when the backup was made.
@@ -65,8 +65,8 @@ type Options struct {
 	IsTestRestore bool
 
 	// JournalCopies are replayed like Journals, but may lack the last entries. A journal therefore counts as missing if the
-	// restore has only a copy of it. It also counts as missing if its file in Journals is shorter than the copy. In both cases,
-	// the restore pauses all grants.
+	// restore has only a copy of it. A journal also counts as missing if its file in Journals is shorter than its copy. In both
+	// cases, the restore pauses all grants.
 	JournalCopies []io.Reader
 }
 
@@ -85,8 +85,8 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 	}
 	defer f.Close()
 
-	// Read the journal's ID first, because the ID is needed to read the marker file. That file is beside the journal, and records
-	// the time of the gate's last write.
+	// Read the journal's ID first, because the ID is needed to read the marker file. The marker file is beside the journal, and
+	// records the time of the gate's last write.
 	const maxHeader = 1 << 10
 	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
@@ -295,8 +295,8 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 }
 
 // isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such
-// jobs, because the upload probably succeeded, and its blob may be the customer's only copy. A cleanup job is recognised by its
-// due time: no other blob deletion is due more than an hour ahead.
+// jobs, because the upload probably succeeded, and the uploaded blob may be the customer's only copy. A cleanup job is recognised
+// by its due time: it is the only kind of blob deletion that is due more than an hour ahead.
 func (r *restore) isUploadJob(key string) bool {
 	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {

@@ -109,8 +109,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// reader returns the blob's content. If the store's existing copy must be kept, the reader fails instead of returning io.EOF,
-// which makes the store discard the upload.
+// reader returns the blob's content. If the store already has a copy that must be kept, the reader ends with an error rather than
+// io.EOF. That error makes the store discard the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		if len(b.backup.Value) == 0 && !b.ended {

@@ -79,8 +79,8 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	})
 }
 
-// recordReplay stores three facts: how far each journal was replayed, that all other writes since the backup are lost, and that
-// the store is a restored copy.
+// recordReplay stores how far each journal was replayed. It also records that all other writes since the backup are lost, and
+// that the store is a restored copy.
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	past := rollback.ReadLossHistory(t)
 	if !r.migrating {
@@ -103,9 +103,9 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
-// pauseIfJournalMissing handles a needed journal that was missing or incomplete. The lost entries could be revocations, so all
-// live grants are paused until their holders confirm them. The entries could also be undeletes, so trash purges are postponed. In
-// a migration, pauseIfJournalMissing returns an error instead.
+// pauseIfJournalMissing handles the case where a needed journal was missing or incomplete. The lost entries could be revocations,
+// so all live grants are paused until their holders confirm them. The entries could also be undeletes, so trash purges are
+// postponed. In a migration, pauseIfJournalMissing returns an error instead.
 func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalInput) error {
 	complete := len(journals) > 0
 	for _, j := range r.result.JournalReports() {

@@ -91,8 +91,8 @@ func DecodeFileVersion(key string, value []byte) (v FileVersion, ok bool) {
 	return v, true
 }
 
-// readVersion returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
-// another blob.
+// readVersion reads the row with this key, and returns the file and the file's holder. It reports false if the row is gone, or if
+// the row no longer refers to the given blob.
 func readVersion(t *rows.Txn, key, blob string) (v FileVersion, holder registry.ID, ok bool) {
 	value, found := t.GetBytes(key)
 	v, ok = DecodeFileVersion(key, value)

@@ -129,8 +129,8 @@ func (s *IntegrityCheck) checkRow(ctx context.Context, key string, value, buffer
 	return nil
 }
 
-// addChecksum adds a checksum to a row that lacks one, by rewriting the row. A damaged row is only logged. The lock callback
-// returns the name of the lock that guards the row.
+// addChecksum adds a checksum to a row that lacks one, by rewriting the row. If the row is damaged, addChecksum only logs the
+// damage. The "lock" callback returns the name of the lock that guards the row.
 func addChecksum[V any](ctx context.Context, s *IntegrityCheck, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := rows.DecodeRow(key, value, &row); err != nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// LeftoverDataCleaner removes the data of erased customers that only a full scan can find. It has two passes:
+// LeftoverDataCleaner uses full scans to find and remove the data that erased customers leave behind. It has two passes:
 //
 //   - The pass through the store removes invitations and leftover jobs, and wipes the free pages of the store's file.
 //   - The pass through the file storage removes orphans.

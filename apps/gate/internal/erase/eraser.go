@@ -66,8 +66,8 @@ func (er *Eraser) MarkErasureStarted(ctx context.Context, passport registry.ID) 
 
 		now := er.Now()
 
-		// The journal may contain an entry that blocks this passport. Record an unblock entry, so that a replay does not block
-		// the customer if they join again.
+		// The journal may contain an entry that blocks this passport. If the customer joins again, a replay of that entry would
+		// block them. Record an unblock entry to prevent that.
 		if a.BlockAct != 0 {
 			journal.QueueEntryWithNextCounter(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.HashedAlias(string(passport))})
 		}
@@ -127,8 +127,8 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 }
 
 // EraseUnknown erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's
-// reserved folders, and queues its orphaned files for deletion. If scanForOrphans is set, it scans first, and queues nothing if
-// it finds no orphans.
+// reserved folders, and queues the passport's orphaned files for deletion. If scanForOrphans is set, EraseUnknown first scans for
+// such files, and queues nothing if there are none.
 func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanForOrphans bool) (hadData bool, _ error) {
 	hadData, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if err != nil {

@@ -31,14 +31,14 @@ type erasure struct {
 	now    func() time.Time
 	holder registry.ID
 
-	// replayed is true if the erasure is replayed from the revocation journal. The customer may have joined again since, and
-	// their newer files must be kept.
+	// replayed is true if the erasure is replayed from the revocation journal. The customer may have joined again after the
+	// original erasure, and their newer files must be kept.
 	replayed bool
 }
 
-// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If a grant is still
-// live after the journal replay, the original erasure was still waiting to verify the passport. In that case, ReplayErasure
-// removes only the files, and leaves the rest to a job.
+// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant may still
+// be live after the journal replay. This means that the original erasure was still waiting to verify the passport. In that case,
+// ReplayErasure removes only the files, and leaves the rest to a job.
 func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
@@ -96,8 +96,8 @@ func (e erasure) run(ctx context.Context) error {
 	}
 }
 
-// dropFiles removes the customer's files, including those in the trash. It keeps the folders, because their strands are still
-// needed to decide how the grants end.
+// dropFiles removes the customer's files, including those in the trash. It keeps the folders, because the gate still needs their
+// strands to decide whether to revoke or stop the grants.
 func (e erasure) dropFiles(ctx context.Context) error {
 	for done := false; !done; {
 		if err := e.update(ctx, func(t *rows.Txn) { done = e.dropFilesBatch(t) }); err != nil {
@@ -176,9 +176,9 @@ func isCompany(t *rows.Txn, id registry.ID) bool {
 	return err == nil && t.Get(rows.PrefixGrant+string(r.Grant), &row) && row.Content.Grantee.ID == id
 }
 
-// stripGrant ends a grant, and keeps only the fields that identify no passport: the company, the expiry and how the grant ended.
-// The stripped row tells the company that the grant has ended, and prevents a second deposit. grants/retention.go removes the row
-// later.
+// stripGrant ends a grant, and removes every field that could identify a passport. Only the company, the expiry and the grant's
+// ending remain. The stripped row tells the company that the grant has ended, and prevents a second deposit. grants/retention.go
+// removes the row later.
 func (e erasure) stripGrant(t *rows.Txn, name grant.Name) {
 	var row rows.Grant
 	var signed rows.SignedGrantAndReceipts
@@ -239,7 +239,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 }
 
 // rewindIntegrityCheck resets the saved position of the integrity check if the position has this prefix. The position is a row
-// key, and so could identify the erased customer. The check restarts at the first row of the same type.
+// key, and so could identify the erased customer. The integrity check then restarts at the first row of that key's type.
 func rewindIntegrityCheck(t *rows.Txn, prefix string) {
 	if at := (rows.IntegrityCheckProgress{}); t.Get(rows.KeyIntegrityCheck, &at) && strings.HasPrefix(at.After, prefix) {
 		at.After = prefix[:2] // the row type, such as "f/"

@@ -26,9 +26,9 @@ type Backend interface {
 	Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error
 	// list returns a page of a folder's listing, in the gate's format.
 	list(ctx context.Context, at rows.FileLocation, q listQuery) (vault.Listing, error)
-	// hasExactName reports whether a read of the target is certain to use its exact name. It returns false if the read could
-	// return a file or folder with another name, as can happen at a case-insensitive upstream. If the target does not exist,
-	// either result is allowed.
+	// hasExactName reports whether a read of the target is certain to return the file or folder with exactly that name. At a
+	// case-insensitive upstream, for example, a read could return one with another name. If the target does not exist, either
+	// result is allowed.
 	hasExactName(ctx context.Context, at rows.FileLocation) (bool, error)
 	// Write serves a holder's PUT or DELETE of a file. The body is nil for a DELETE.
 	Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error

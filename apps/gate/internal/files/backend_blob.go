@@ -251,8 +251,8 @@ func (s *BlobBackend) add(ctx context.Context, at rows.FileLocation, body *uploa
 // put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a crash
 // leaves nothing behind.
 //
-// The argument "given" is the modification time that the holder set, or nil. The argument "check" is the precondition, and "done"
-// may be nil.
+// The argument "given" is the modification time that the holder set, or nil. The argument "check" tests the write's
+// preconditions. The argument "done" holds the callbacks that finish the upload, and may be nil.
 func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploads.Upload, given *int64, check func(old *rows.File) error,
 	done *completion) (rows.File, error) {
 	f := rows.File{Type: body.MediaType, Size: max(body.DeclaredSize, 0), Given: given}

@@ -32,7 +32,7 @@ const (
 )
 
 // toUpstream translates a target's path to the path at the upstream. The two are normally equal. They differ if the provider has
-// assigned the customer an existing upstream folder with a name like anna@example.org, which is not a valid path.
+// assigned an existing upstream folder whose name is not a valid path, such as "anna@example.org".
 func (p UpstreamBackend) toUpstream(ctx context.Context, at rows.FileLocation) (_ rows.FileLocation, err error) {
 	if strings.HasPrefix(at.Path, rows.MappedPathPrefix) {
 		at.Path, err = rows.Query(ctx, p.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(at.Path) })
@@ -105,8 +105,8 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	return checked.err
 }
 
-// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only if UpstreamFolders.verify confirms that the upstream has not
-// lost its disk. The proxy sends no body with these statuses.
+// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only after UpstreamFolders.verify has confirmed that the upstream
+// still has its disk. The proxy sends no body with these statuses.
 type checkedAbsence struct {
 	http.ResponseWriter
 	verify func() error
@@ -122,8 +122,8 @@ func (c *checkedAbsence) WriteHeader(status int) {
 	}
 }
 
-// Read proxies requests for files, and for listings in one of the upstream's formats, such as Turtle. It serves all other
-// listings in the gate's own format.
+// Read proxies a request for a file to the upstream. It also proxies a request for a listing in one of the upstream's formats,
+// such as Turtle. It serves all other listings in the gate's own format.
 func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
@@ -203,8 +203,8 @@ func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.F
 	return nil
 }
 
-// conditions returns a function that checks a write's HTTP preconditions, or nil if it has none. The gate checks them
-// itself, because some upstreams ignore them.
+// conditions returns a function that checks a write's HTTP preconditions. It returns nil if the write has no preconditions. The
+// gate checks them itself, because some upstreams ignore them.
 func conditions(h http.Header) func(*upstream.File) error {
 	if h.Get("If-Match")+h.Get("If-None-Match")+h.Get("If-Unmodified-Since") == "" {
 		return nil
@@ -249,7 +249,8 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 }
 
 // deadlineLifter wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are buffered
-// on disk, and go to the upstream only when they are complete. Sending them can take longer than the deadline allows.
+// on disk, and go to the upstream only when they are complete. Sending such an upload to the upstream can take longer than the
+// deadline allows.
 type deadlineLifter struct{ *uploads.Upload }
 
 func (a deadlineLifter) Read(b []byte) (int, error) {

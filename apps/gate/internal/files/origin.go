@@ -11,14 +11,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// StorageOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The owner is encoded
-// in the object's name, so that an erasure finds a customer's objects even if the store has lost the rows that refer to them. A
-// name has 26 characters:
+// StorageOwner identifies the customer for whom a gate created a blob (a file's content) or an upstream folder. The owner is
+// encoded in the object's name. An erasure can therefore find a customer's objects even if the store has lost their rows. A name
+// has 26 characters:
 //
 //	12 random, 4 for the provider, 7 for the customer, 3 for the period as a customer
 //
-// A customer who is erased and joins again begins a new period. Each part is a hash salted with the random characters, so two
-// names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose the key.
+// A customer who is erased and joins again begins a new period. The last three parts are hashes salted with the random
+// characters, so two names of one customer look unrelated. The hash has no secret key, because a restore from a backup could lose
+// the key.
 type StorageOwner struct {
 	Provider registry.ID
 	// Customer is a hash of the passport (rows.PassportAlias). An empty value matches any customer.

@@ -17,10 +17,10 @@ import (
 )
 
 // This file finds stored data that no row refers to. Rows refer to blobs (the contents of files), or to customers' folders at an
-// upstream. The names of both contain hashes that identify the customer: see StorageOwner.
+// upstream. The name of a blob or folder contains hashes that identify the customer: see StorageOwner.
 
 // Orphan is a blob, or a customer's folder at an upstream, that no row refers to. If a restore or a failover rolls the store
-// back, the files stored since then become orphans. So an orphan may be a customer's only copy of a file.
+// back, the files whose rows are lost become orphans. An orphan may therefore be a customer's only copy of a file.
 type Orphan struct {
 	Name string `json:"name"` // the blob's name, or the folder's path
 
@@ -123,8 +123,8 @@ func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool)
 	return o.FindAmong(ctx, names)
 }
 
-// FindAmong returns the orphans among the given names, sorted. The names must come from a listing made before the call. A new
-// upload is then never mistaken for an orphan, because its row is written before its blob or folder.
+// FindAmong returns the orphans among the given names, sorted. The names must come from a listing made before the call. An
+// upload's row is written before its blob or folder, so a new upload in such a listing is never mistaken for an orphan.
 func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (orphans []Orphan, _ error) {
 	if len(names) == 0 {
 		return nil, nil

@@ -13,10 +13,11 @@ import (
 )
 
 // This file numbers the versions of a file that the gate writes to an upstream (apps/FORMAT.md, "Files"). A revision is a random
-// series name and a number. Within one series, a higher number tells the holder's wallet that its own version is outdated.
+// series name and a number. If the holder's wallet sees a higher number in the same series, it knows that its own copy is
+// outdated.
 //
-// Other programs can write to the upstream without the gate's knowledge. So the gate continues a series only if the file is
-// unchanged since the gate's last write. Failures here never fail a request: at worst, a missing or stale revision makes the
+// Other programs can write to the upstream without the gate's knowledge. The gate therefore continues a series only if the file
+// is unchanged since the gate's last write. Failures here never fail a request: at worst, a missing or stale revision makes the
 // wallet keep an old version needlessly.
 
 // revisionRow describes the gate's last write of a file at an upstream.

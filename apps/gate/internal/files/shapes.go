@@ -73,8 +73,8 @@ func listShapeFolder(ctx context.Context, backend Backend, at rows.FileLocation,
 	return l, err
 }
 
-// listShapes lists the top level of a strand's folder. It includes a shape's subfolder only if p covers a file in that subfolder,
-// so that the listing does not reveal that there are records from earlier months.
+// listShapes lists the top level of a strand's folder. It includes a shape's subfolder only if p covers a file in that subfolder.
+// Otherwise the listing would reveal the existence of records from earlier months.
 func listShapes(ctx context.Context, backend Backend, at rows.FileLocation, p grant.Permission,
 	q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {

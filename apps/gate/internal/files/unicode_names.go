@@ -20,8 +20,8 @@ import (
 // ResolveUnicodeName returns the target with its name spelled as it is stored. An exact match wins, so a folder that contains
 // both forms can serve both.
 //
-// If there is no such file, the result is the name under which to create it. Existing folders keep their stored form. The other
-// segments stay as the client sent them, but a segment that mixes both forms is converted to NFC.
+// If there is no such file, the result is the name under which to create it. In that name, the segments for existing folders keep
+// their stored form. The other segments stay as the client sent them, but a segment that mixes both forms is converted to NFC.
 func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.FileLocation) (rows.FileLocation, error) {
 	// The name has only one Unicode form, as every ASCII name does.
 	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) {

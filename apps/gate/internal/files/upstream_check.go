@@ -15,10 +15,10 @@ import (
 )
 
 // UpstreamFolders tracks customers' folders at the upstream, in order to detect data loss there. An upstream that has lost its
-// disk looks like one with no files, and the gate must not tell customers that their files do not exist.
+// disk looks like one with no files. After such a loss, the gate must not tell customers that their files do not exist.
 //
-// To tell the two apart, the gate records in its own store which customers' folders it has seen at the upstream, and when. If the
-// upstream has none of these folders, the gate refuses to use the upstream. A provider whose files are really lost sets
+// To tell the two cases apart, the gate records in its own store which customers' folders it has seen at the upstream, and when.
+// If the upstream has none of these folders, the gate refuses to use the upstream. A provider whose files are really lost sets
 // gate.Config.AcceptLoss to a time, and the gate then ignores folders seen before that time.
 type UpstreamFolders struct {
 	Vault  *upstream.Client
@@ -62,7 +62,7 @@ func ExpectedUpstreamFolders(ctx context.Context, s rows.Store) (folders []strin
 }
 
 // verify returns rollback.ErrDataMissing if the upstream has none of the known folders. Call it before a write, and before
-// trusting an upstream response that something does not exist.
+// trusting a "not found" response from the upstream.
 func (u UpstreamFolders) verify(ctx context.Context) error {
 	for {
 		known, err := ExpectedUpstreamFolders(ctx, u.Store)
@@ -122,8 +122,8 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 		if !found {
 			t.Delete(rows.PrefixFolderSeen + at.Path)
 		} else if live && !t.Account(at.Holder).Erasing {
-			// This folder exists, so record a time after the accepted loss, even if this gate's clock has not reached that time.
-			// The gate ignores a folder that was last seen at or before the loss.
+			// The gate ignores a folder that was last seen at or before the accepted loss. This folder exists, so record a time
+			// after that loss, even if this gate's clock is still earlier.
 			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.FileLossAcceptedAt()+1))
 		}
 		return nil

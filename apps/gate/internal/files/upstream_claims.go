@@ -28,8 +28,8 @@ func reservedClaims(t *rows.Txn, passport registry.ID) []rows.FolderClaim {
 	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.FolderClaim) bool { return !c.Reserved })
 }
 
-// ReservedFolders returns the upstream folders that are reserved for a passport by a claim. A folder whose name cannot be found
-// is omitted, and CheckFilesErased later reports its claim.
+// ReservedFolders returns the upstream folders that a passport's claims reserve. If the name of a claimed folder cannot be found,
+// the folder is omitted, and CheckFilesErased later reports the claim.
 func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	if u.Vault == nil {
 		return nil, nil

@@ -9,8 +9,8 @@ import (
 )
 
 // This file finishes a strand's move out of a vault that has an upstream. Only the wallet knows what it has copied, so the wallet
-// names the files to delete. The gate deletes no folders, because a server may delete them recursively. So if a listing was
-// incomplete, a file may be left behind, but it is never destroyed.
+// names the files to delete. The gate deletes no folders, because a server may delete them recursively. A file that was missing
+// from an incomplete listing may therefore be left behind, but it is never destroyed.
 
 // RemoveCopiedFiles deletes the named files, which a move has copied to another vault, from a folder at the upstream.
 func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folder, fileNames []string) error {

@@ -70,8 +70,8 @@ type cachedTest struct {
 	paging int
 }
 
-// cachedOrNewResult returns the cached result if it is valid for this folder, and otherwise runs the test. A small folder needs
-// only the quick test, since the full test can outlast a wallet's request.
+// cachedOrNewResult returns the cached result if it is valid for this folder, and otherwise runs the test. For a small folder it
+// runs only the quick test, because the full test can outlast a wallet's request.
 func (u UpstreamFolders) cachedOrNewResult(ctx context.Context, m *cachedTest, folder string) error {
 	current := u.Now().Sub(m.tested).Abs() < m.keep
 	if current && m.result != nil {
@@ -164,9 +164,9 @@ var (
 		"because its storage is full or refuses writes: ask its provider to run dcann gate check. The folder was kept")
 )
 
-// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. The path is that of the holder's
-// folder, or empty if there is none yet. If the upstream is too full to be tested, a move away from it is still allowed, because
-// the gate then keeps the old folder.
+// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. The path names the holder's
+// folder, and is empty if the holder has no folder yet. If the upstream is too full to be tested, a move away from it is still
+// allowed, because the gate then keeps the old folder.
 func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) error {
 	err := u.resultForHolder(ctx, path)
 	switch {
@@ -180,8 +180,9 @@ func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) erro
 
 // CheckDeletionAllowed is like CheckMoveAllowed, but for a holder's deletion of a folder.
 //
-// If the upstream is too full to be tested, a deletion is refused only if it ends a move, because a move relies on complete
-// listings. If the upstream has no listings at all, a deletion is allowed, because no move can have relied on listings.
+// If the upstream is too full to be tested, an ordinary deletion is allowed. A deletion that ends a move is refused, because a
+// move relies on complete listings. If the upstream has no listings at all, any deletion is allowed, because no move can have
+// relied on listings.
 func (u UpstreamFolders) CheckDeletionAllowed(ctx context.Context, folder rows.Folder) error {
 	err := u.resultForHolder(ctx, folder.Path)
 	switch {

@@ -21,8 +21,8 @@ import (
 
 // This file holds the provider's operations on customers' folders: list, add and remove.
 //
-// At an upstream, a folder's path is normally also its location on that server. If the location is not a valid path, such as
-// anna@example.org, the folder gets a random path, which the gate maps to the location.
+// At an upstream, a folder's path is normally also its location on that server. Some locations, such as "anna@example.org", are
+// not valid paths. Such a folder gets a random path, which the gate maps to the location.
 
 // Info is the provider's view of a customer's folder.
 type Info struct {
@@ -50,8 +50,8 @@ type Assignment struct {
 type Filter struct {
 	Passport registry.ID
 
-	// Gone selects the folders of passports that are deactivated or erased, as proved by their registry. The listing must then
-	// resolve each passport, and fails if one cannot be verified. A gate never deletes such folders by itself.
+	// Gone selects the folders of passports that their registry proves to be deactivated or erased. With Gone set, the listing
+	// must resolve each passport, and fails if one cannot be verified. A gate never deletes such folders by itself.
 	Gone bool
 }
 
@@ -280,8 +280,8 @@ const notRemoved = `the folder has live grants, and was not removed: %v. To stop
 // given by its path or upstream location. No row is left in the trash: such a row would reserve the folder, and erasing the
 // passport would then delete the files.
 //
-// It records a deletion and a purge in the revocation journal. Every release replays these entries without contacting the
-// upstream.
+// UnassignByPath records a deletion and a purge in the revocation journal. Every release replays these entries without contacting
+// the upstream.
 func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
 	p, err := ps.folderAt(ctx, path)
 	if errors.Is(err, vault.NotFound) {

@@ -21,9 +21,9 @@ import (
 
 const maxDisclosures = 64 // per folder
 
-// Service manages customers' folders and their disclosures. Each folder stores one strand. The holder's registry record lists each
-// strand by a digest, and a disclosure is the plain text behind that digest. A folder is ready once the record contains one of
-// its disclosed strands.
+// Service manages customers' folders and their disclosures. Each folder stores one strand. The holder's registry record lists
+// each strand by a digest, and a disclosure is the plain text behind that digest. A folder is ready once the record lists a
+// strand that was disclosed for that folder.
 //
 // A wallet first creates the folder, and then discloses the strand and adds it to the record. For a public strand the gate then
 // sends the registry an acceptance, which confirms that this vault stores the strand.
@@ -103,8 +103,8 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
-	// Save the account's current counter in p.Act. Each deletion in the revocation journal is numbered with that counter, so a
-	// replay can skip the deletion of an earlier folder at this path.
+	// Save the account's current counter in p.Act. The same counter numbers each deletion in the revocation journal. By comparing
+	// the two numbers, a replay can skip the deletion of an earlier folder at this path.
 	p.Act = a.Counter
 
 	if a.Erasing {
@@ -266,8 +266,8 @@ func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	}
 }
 
-// tryRemove makes one attempt for Service.remove. If the holder deposits a grant during the attempt, that grant may still be
-// live, so tryRemove keeps the folder and returns false.
+// tryRemove makes one attempt for Service.remove. A grant that the holder deposits during the attempt may still be live
+// afterwards. In that case, tryRemove keeps the folder and returns false.
 func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {

@@ -88,8 +88,8 @@ type checkedRequest struct {
 	wasInvited bool // true if an earlier bulk run invited this account. Its folders are then not checked.
 }
 
-// checkFolders looks up each request's folders at the upstream, and records an absent one in checkedRequest.missing. It skips the
-// accounts that will get no new invitation.
+// checkFolders looks up each request's folders at the upstream. If a folder is absent, it is recorded in checkedRequest.missing.
+// checkFolders skips the accounts that will get no new invitation.
 func (ps *Service) checkFolders(ctx context.Context, b InvitationBatch, requests []checkedRequest) error {
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
@@ -243,7 +243,7 @@ func findMissing(ctx context.Context, finder *upstream.ExistenceCache, r *checke
 }
 
 // RedeemInvitation atomically gives a holder all the folders of an invitation. If the same holder repeats the call, the result
-// lists those of the folders that the holder still has.
+// lists only the invitation's folders that the holder still has.
 func (ps *Service) RedeemInvitation(ctx context.Context, holder *lookups.ResolvedRecord, r vault.Redemption) (redeemed vault.Redeemed, _ error) {
 	if err := ps.Provider.RequireActive(ctx); err != nil {
 		return redeemed, err

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// MoveService records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand") in the row of the strand's
-// folder. The holder's wallet drives the move: the gate contacts no other gate, and a move never times out.
+// MoveService records the state of a strand's move between vaults (apps/FORMAT.md, "Moving a strand"). The state is in the row of
+// the strand's folder. The holder's wallet drives the move: the gate contacts no other gate, and a move never times out.
 //
 // The wallet requests a folder from the new vault, and names the source (From) and the space needed (Room). It tells the old
 // vault the destination (To), and freezes the old folder, which then refuses writes. After copying the files, the wallet tells
@@ -116,8 +116,8 @@ func (ms *MoveService) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) er
 	return err
 }
 
-// ApplyStep applies one step of a move to an existing folder. It holds the holder's lock, which every write also takes to commit.
-// No write can therefore be acknowledged after the folder is frozen.
+// ApplyStep applies one step of a move to an existing folder. It holds the holder's lock. Every write takes the same lock to
+// commit, so no write can be acknowledged after the folder is frozen.
 func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, strandID string, r vault.PlaceRequest) (vault.Place, error) {
 	if err := ms.allow(ctx, holder.ID, strandID, r); err != nil {
 		return vault.Place{}, err
@@ -147,8 +147,8 @@ func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRe
 	return holderView(&p, holder.Party), err
 }
 
-// allow returns an error if the step would start a move or freeze the source folder, and the upstream has failed the gate's test.
-// Steps that unfreeze a folder or end a move are always allowed.
+// allow checks a step that would start a move or freeze the source folder. It rejects such a step if the upstream has failed the
+// gate's test. Steps that unfreeze a folder or end a move are always allowed.
 func (ms *MoveService) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End
 	if !ms.Upstream || r.From == none && r.To == none {
@@ -171,8 +171,8 @@ func (ms *MoveService) allow(ctx context.Context, holder registry.ID, id string,
 	return ms.Folders.CheckMoveAllowed(ctx, folder.Path)
 }
 
-// RemoveCopiedFiles deletes files that the holder's wallet has copied to another vault, even from a frozen folder, and returns their
-// names. Without an upstream it deletes nothing, since the files go into the trash with their folder.
+// RemoveCopiedFiles deletes files that the holder's wallet has copied to another vault, and returns their names. It works even if
+// the folder is frozen. Without an upstream it deletes nothing, since the files go into the trash with their folder.
 func (ms *MoveService) RemoveCopiedFiles(ctx context.Context, holder registry.ID, strandID string, r vault.CopiedFiles) ([]string, error) {
 	if len(r.Names) > vault.MaxCopied {
 		return nil, grant.Errorf(vault.Invalid, "the field 'names' may have at most %d names", vault.MaxCopied)

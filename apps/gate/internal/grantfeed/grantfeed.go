@@ -20,9 +20,9 @@ import (
 // Feed serves the grant feed at GET dcann/news, where a company polls for its new receipts and for file changes under its grants.
 //
 // A company learns only how many changes there were under a grant, and only while the grant is valid. Checking validity may need
-// a registry lookup, and a write must not wait for that. So a write only records a pending change, in a rows.PrefixUncounted row
-// with the key "<folder's path> <grant's name>" (rows/subscriptions.go). Feed.count later checks the grant, and adds the pending
-// changes to the grant's total.
+// a registry lookup, and a file write must not wait for that lookup. A write therefore only records a pending change, in a
+// rows.PrefixUncounted row with the key "<folder's path> <grant's name>" (rows/subscriptions.go). Feed.count later checks the
+// grant, and adds the pending changes to the grant's total.
 type Feed struct {
 	Store  rows.Store
 	Guard  *rollback.Guard
@@ -45,8 +45,8 @@ func (nf *Feed) ProcessAllPendingChanges(ctx context.Context) error {
 	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
-// count checks the grant that the row key names. If the grant is valid, the row's pending changes are added to the grant's total.
-// If it is invalid, they are dropped. If its validity cannot be decided now, they are left for later.
+// count checks the grant named in the row key. If the grant is valid, the row's pending changes are added to the grant's total.
+// If the grant is invalid, the changes are dropped. If its validity cannot be decided now, the changes are left for later.
 func (nf *Feed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	const noTokenKey, noAction = "", "" // check only that the grant is valid
@@ -115,9 +115,9 @@ const maxChanges = 100
 
 // List returns the page of a company's grant feed that follows a cursor.
 //
-// If the store has lost writes since the cursor was issued, the feed is reset. By default it restarts from the beginning, because
-// a client may respond to a reset by discarding its copy. With rewindOnlyToLoss, the feed rewinds only to the start of the lost
-// period, if that start is known.
+// If the store has lost writes since the cursor was issued, the feed is reset. By default the feed restarts from the beginning,
+// because a client may respond to a reset by discarding everything that it has read. With rewindOnlyToLoss, the feed rewinds only
+// to the start of the lost period, if that start is known.
 func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
@@ -141,7 +141,7 @@ func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rew
 		}
 
 		// After a partial rewind, return the new cursor without any receipts. Clients assume that a page with Reset set starts at
-		// each grant's first receipt. A page with only later receipts would make them report gaps.
+		// each grant's first receipt. If the page had only later receipts, clients would report gaps.
 		if page.Reset && cursor.receipt != "" {
 			page.Next = cursor.receipt + "." + cursor.change + "." + restored
 			page.More = true
@@ -209,9 +209,9 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 // maxRenewals limits how many replaced grants originOf follows.
 const maxRenewals = 32
 
-// originOf helps a company to recognise a revoked grant that the company knows only under an older name. Grants form a chain, in
-// which each replaces an earlier one. originOf follows that chain back from the revoked grant. The chain may lead to a grant that
-// this vault does not have, as after a move from another vault. In that case the result names the missing grant.
+// originOf helps a company to recognise a revoked grant when the company knows only one of its predecessors. Grants form a chain,
+// in which each replaces an earlier one. originOf follows that chain back from the revoked grant. The chain may lead to a grant
+// that this vault does not have, as after a move from another vault. In that case the result names the missing grant.
 func originOf(t *rows.Txn, receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row rows.Grant

@@ -31,9 +31,9 @@ const (
 	maxSkipped           = 100_000 // the maximum number of addresses in skipUntil
 )
 
-// Notifier posts a notice to a company when its grant feed has new events, such as a revocation (apps/DESIGN.md, section 7). The
-// notice names only the provider, and the company then fetches the feed. The notifier keeps nothing in the store, so a restart
-// loses the queued notices. Companies also poll, which covers that case.
+// Notifier posts a notice to a company when the company's grant feed has new events, such as a revocation (apps/DESIGN.md,
+// section 7). The notice names only the provider, and the company then fetches the feed. The notifier keeps nothing in the store,
+// so a restart loses the queued notices. A company still learns of those events at its next poll.
 type Notifier struct {
 	record   func(context.Context, registry.ID) grant.Party
 	provider registry.ID
@@ -165,8 +165,8 @@ func (n *Notifier) post(ctx context.Context, company registry.ID, address string
 	return answer, err
 }
 
-// noticeAddress returns the URL for a company's notices, or "". The company must be active, because only its accreditation
-// proves its domain. Names that RFC 2606 reserves have no public address, so they are skipped without a DNS query.
+// noticeAddress returns the URL for a company's notices, or "". The company must be active, because only its accreditation proves
+// its domain. Domains reserved by RFC 2606 have no public address, so they are skipped without a DNS query.
 func noticeAddress(p grant.Party) string {
 	if p.Record == nil || p.OrgStatus != registry.OrgActive {
 		return ""

@@ -185,11 +185,11 @@ func (ac *AccessChecker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptCon
 	return ac.Receipts.add(t, a.Name, &a.Row, c)
 }
 
-// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so it does nothing
-// while such an access is in progress (Accesses.Reading).
+// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt. While such an access
+// is in progress (Accesses.Reading), RecordRead does nothing.
 //
-// Among parallel reads under one grant, only one signs a receipt at a time. A waiting read reuses that receipt if it is for the
-// same strand, and otherwise signs the next receipt in the chain.
+// Among parallel reads under one grant, only one signs a receipt at a time. A waiting read reuses that receipt if both reads are
+// of the same strand. Otherwise the waiting read signs the next receipt in the chain.
 func (ac *AccessChecker) RecordRead(ctx context.Context, a *Access) error {
 	for !a.Facts.Accesses.Reading(ac.Now()) {
 		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt

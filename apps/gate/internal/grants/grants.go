@@ -245,8 +245,8 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 	return receipt, err
 }
 
-// replacesLive reports whether a grant replaces a live one. With such a grant, the holder may have up to twice their quota of
-// grants. The exception is needed because the old grant can be ended only after the new one is stored.
+// replacesLive reports whether a grant replaces a live one. Such a grant is accepted even if the holder exceeds their quota of
+// grants, up to twice the quota. This exception is needed because the old grant can be ended only after the new one is stored.
 func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
 		return false

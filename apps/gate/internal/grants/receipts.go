@@ -66,8 +66,8 @@ func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.R
 	return text, nil
 }
 
-// presign signs what will probably be the next receipt of a grant, for rows.Txn.Presigned. Callers use it before their
-// transaction, because a slow hardware module inside a transaction would hold up the writes of all customers.
+// presign signs the receipt that a grant will probably need next. The caller puts the result in rows.Txn.Presigned. Call presign
+// before the transaction, because a slow hardware module inside a transaction would hold up the writes of all customers.
 func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptContent) (*grant.Receipt, error) {
 	return rl.next(name, row, c, rl.Now()).Sign(rl.Provider.Signer())
 }
@@ -75,8 +75,8 @@ func (rl *Receipts) presign(name grant.Name, row *rows.Grant, c grant.ReceiptCon
 // maxPresignedAge is the maximum age of a presigned receipt, in seconds, when its transaction runs.
 const maxPresignedAge = 10
 
-// canStandFor reports whether a presigned receipt, which may be nil, can be used for c. They must be equal, except that the
-// presigned receipt may be up to maxPresignedAge older.
+// canStandFor reports whether a presigned receipt can be used for c. The receipt's content must equal c, except that its time may
+// be up to maxPresignedAge earlier. The "presigned" argument may be nil.
 func canStandFor(presigned *grant.Receipt, c grant.ReceiptContent) bool {
 	if presigned == nil {
 		return false
@@ -148,11 +148,11 @@ func (rl *Receipts) List(ctx context.Context, party registry.ID, q ReceiptQuery)
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
 const MaxTimeKey = "ffffffffffffff"
 
-// ReceiptsBefore returns up to limit of a party's receipts that are older than endMicros, newest first.
+// ReceiptsBefore returns a party's receipts that are older than endMicros, newest first, up to the limit.
 //
 // Stores can only scan forwards. ReceiptsBefore therefore scans one time window after another, going back in time, and adapts the
-// window's size to the density of receipts. Its cost grows with limit and with the logarithm of the gaps, not with the length of the
-// list.
+// window's size to the density of receipts. Its cost grows with the limit, and with the logarithm of the time gaps between
+// receipts. The length of the list does not affect the cost.
 func ReceiptsBefore(t *rows.Txn, party registry.ID, endMicros int64, limit int) (found []rows.KeyValue[string]) {
 	prefix := rows.PrefixReceipt + string(party) + "/"
 	var last int64 // the time of the newest receipt, read from the row whose key ends in "~"

@@ -38,8 +38,8 @@ var (
 	errUnusableResponse = fmt.Errorf("%w", ErrUndecided)
 )
 
-// EndGrantsBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at path, which may be
-// AllFolders.
+// EndGrantsBeforeFolderRemoval ends a holder's live grants before the provider removes the folder at the given path. The path may
+// be AllFolders.
 //
 // A grant is revoked if the passport is gone, or if the passport still lists the removed strand. In any other case, the holder
 // has moved away, and the grant is not revoked. Instead, it is stopped with grant.StrandGone once none of its strands remains in
@@ -152,8 +152,9 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	return p.Record, nil
 }
 
-// stopIfLeft reports whether the holder has moved the grant's strands in the removed folder to another vault. If all of the
-// grant's strands have moved, it also stops the grant permanently. The argument "record" is nil if the passport is gone.
+// stopIfLeft reports whether the holder has moved the removed folder's strands to another vault. It considers only the strands
+// that the grant covers. If all of the grant's strands have moved, it also stops the grant permanently. The argument "record" is
+// nil if the passport is gone.
 func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {
 	if record == nil {

@@ -16,7 +16,7 @@ import (
 // gate.Config.KeepGrants ago.
 //
 // A grant's receipts form a chain. Clients blame the provider for a chain that lacks its beginning, but not for a chain that is
-// missing entirely. So a chain is always deleted completely, starting from its newest receipt.
+// missing entirely. The Pruner therefore always deletes a whole chain, and starts at the newest receipt.
 //
 // When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
 // then records when the Pruner should revisit that grant.
@@ -159,9 +159,9 @@ func (rt *Pruner) dropReceipts(ctx context.Context, id registry.ID, old map[gran
 	return rt.Store.DeleteKeys(ctx, keys)
 }
 
-// drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires. Until then, drop
-// keeps that row and schedules another visit. Without the row, somebody could deposit the signed grant again, and undo its
-// revocation.
+// drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires. Without that row,
+// somebody could deposit the signed grant again, and undo its revocation. If it is too early to delete the row, drop keeps it and
+// schedules another visit.
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 	// Delete the grant's count of file changes from the company's grant feed.
 	if c := (rows.GrantChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {

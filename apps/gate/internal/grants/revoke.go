@@ -49,8 +49,8 @@ func (gs *Service) Revoke(ctx context.Context, requester registry.ID, asHolder b
 }
 
 // commitAgain rewrites the row of an ended grant in a shared store, to make sure that the row is replicated. After a commit times
-// out, PostgreSQL shows the committed data even though the synchronous standby may lack it. Only a new write waits for the
-// standby to catch up.
+// out, PostgreSQL shows the committed data even though the synchronous standby may lack it. The only way to wait for the standby
+// is to write again.
 func (gs *Service) commitAgain(ctx context.Context, name grant.Name, holder registry.ID) error {
 	if gs.Exclusive {
 		return nil
@@ -91,7 +91,7 @@ func (gs *Service) checkSuccessor(ctx context.Context, asHolder bool, ending jou
 	return checkInTime(&next.Content, &old.Content)
 }
 
-// checkInTime refuses a successor that was issued after the old grant's expiry. The company may have deleted the grant by
+// checkInTime refuses a successor that was issued after the old grant's expiry. The company may have deleted the old grant by
 // then, and would never learn of the successor.
 func checkInTime(next, old *grant.Content) error {
 	if next.Iat >= old.Exp {
@@ -107,8 +107,8 @@ func (gs *Service) EndGrant(ctx context.Context, ending journal.GrantEnding) (re
 	return gs.endFor(ctx, "", ending)
 }
 
-// endFor is like EndGrant, but also takes the actor: the client that requested the ending, or empty. If the actor is the grant's
-// company, the company gets no notice of the ending.
+// endFor is like EndGrant, but also takes the actor, the client that requested the ending. The actor is empty if no client
+// requested it. If the actor is the grant's company, the company gets no notice of the ending.
 func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal.GrantEnding) (receipt string, _ error) {
 	var row rows.Grant
 	var signed rows.SignedGrantAndReceipts

@@ -17,9 +17,9 @@ import (
 // This file defines the entries of the revocation journal, and how a transaction adds one. The journal (journal.go) is a file
 // outside the store. It is replayed if the store loses commits, so that revoked or deleted things do not come back.
 //
-// A replay must know whether an entry is newer than the state in the store. So each holder's account row has a counter, which
-// rises with each entry and each stored file. If a file was deleted at counter 5 and stored again at counter 7, a replay skips
-// the deletion.
+// A replay must know whether an entry is newer than the state in the store. For that purpose, each holder's account row has a
+// counter, which rises with each entry and each stored file. If a file was deleted at counter 5 and stored again at counter 7, a
+// replay skips the deletion.
 
 // Entry records an operation that takes access away, or undoes such an operation. Its text is one of:
 //
@@ -29,7 +29,7 @@ import (
 //	<kind> <counter> <subject> <name> <version>
 //
 // A dash stands for an empty field. A later release may add kinds, which an earlier release refuses to replay. Passports and
-// names appear only as aliases (hashes), because the journal outlives an erased customer.
+// names appear only as aliases (hashes), because the journal is kept after a customer is erased.
 type Entry struct {
 	Kind EntryKind
 	// Ending is set only for EntryEndGrant. Such an entry needs no counter, because the end of a grant is final.
@@ -118,8 +118,8 @@ func NewEntry(folder rows.Folder, kind EntryKind, fileName string) Entry {
 	return e
 }
 
-// NextAccountCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
-// rising after a rollback of the store.
+// NextAccountCounter increments an account's counter and returns it. The counter is at least the current time in microseconds, so
+// it keeps rising after a rollback of the store.
 func NextAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 	a := t.Account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
@@ -144,8 +144,8 @@ type EntryCollector interface {
 	Collect(entry, jobKey string)
 }
 
-// QueueEntry queues a journal entry. The store's Update call appends the entry to the journal between committing and returning.
-// QueueEntry does nothing during a replay or a restore, where the transaction is not an EntryCollector.
+// QueueEntry queues a journal entry. The store's Update method appends the entry to the journal after the commit, before it
+// returns. QueueEntry does nothing during a replay or a restore, where the transaction is not an EntryCollector.
 func QueueEntry(t *rows.Txn, e Entry) {
 	tx, ok := t.Tx.(EntryCollector)
 	if !ok {

@@ -6,7 +6,8 @@ import (
 	"io"
 )
 
-// ReplayPosition records how far a restore has replayed a journal, so that the gate's first start need not replay it again.
+// ReplayPosition records how far a restore has replayed a journal, so that the gate need not replay the same entries at its first
+// start.
 //
 // The restore may have read a copy that differs from the gate's file, so the position includes a digest of the preceding bytes.
 // Those bytes contain random names and microsecond timestamps, so no diverged copy has the same digest at the same offset.

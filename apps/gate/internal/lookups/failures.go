@@ -35,8 +35,8 @@ func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
 	return failure
 }
 
-// AddFailureCause adds the underlying registry failure to err, whose own message is worded for clients. The operator can then see
-// why the record with the given ID could not be verified.
+// AddFailureCause adds the underlying registry failure to err. The message of err is worded for clients. The added cause tells
+// the operator why the record with the given ID could not be verified.
 func (ps *Resolver) AddFailureCause(id registry.ID, err error) error {
 	failure := ps.lastFailure(id.Country())
 	lacksProof := errors.Is(err, grant.CountryUnreachable) || errors.Is(err, grant.Unverifiable)

@@ -14,8 +14,8 @@ import (
 )
 
 // This file decides under which URL, or issuer, the gate serves a request. Clients use the first endpoint in the provider's
-// record, but their caches pick up a change of that endpoint at different times. So the gate also serves the previous first
-// endpoint, and refreshes the provider's record when a client seems to know a newer URL.
+// record. When that endpoint changes, the clients' caches pick up the change at different times. The gate therefore also serves
+// the endpoint that was first before the change. It refreshes the provider's record when a client seems to know a newer URL.
 //
 // No other listed endpoint is an issuer. Such an endpoint may be somebody else's server, which could replay the assertions that
 // it receives.
@@ -72,8 +72,8 @@ func (s *IssuerSelector) ForRequest(r *http.Request) Issuer {
 	return chooseIssuer(s.served(), host, path)
 }
 
-// chooseIssuer picks the best issuer for a request. The criteria, in order of priority, are: the issuer covers the path, it
-// matches the host, it has a longer base path, and it is the current issuer.
+// chooseIssuer picks the best issuer for a request. It prefers an issuer that covers the path, then one that matches the host,
+// then the one with the longer base path, and finally the current issuer.
 func chooseIssuer(served []Issuer, host, path string) Issuer {
 	present := served[0]
 	if len(served) == 1 || !served[1].ServesPath(path) {

@@ -71,8 +71,8 @@ func (p *ResolvedRecord) PartyIfFresh(maxAge time.Duration, now time.Time) grant
 	return p.Party
 }
 
-// IsAbsentOrClosed reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own: it is what
-// remains if the record is not active, not unproved and not moving.
+// IsAbsentOrClosed reports whether the record is proved to be absent, deactivated or erased. That state has no field of its own.
+// It applies when Record, Unproved and Moving are all unset.
 func (p *ResolvedRecord) IsAbsentOrClosed() bool {
 	return p.Record == nil && p.Unproved == nil && !p.Moving
 }
@@ -135,13 +135,14 @@ const erasedSeq = 1 << 62
 // parsedCacheSize is the capacity of the cache of parsed records.
 const parsedCacheSize = 20_000
 
-// lookupBurstSeconds sets the burst size of a client address's registry queries, in seconds' worth of its rate limit. For
-// example, with a limit of 5 lookups a second, an idle address may make 5 * 20 = 100 lookups at once.
+// lookupBurstSeconds sets how many registry queries a client address may make in a burst. The burst is this many seconds' worth
+// of the address's rate limit. For example, with a limit of 5 lookups a second, an idle address may make 5 * 20 = 100 lookups at
+// once.
 const lookupBurstSeconds = 20
 
 // passLookupsPerSecond is the combined lookup rate of all store walks over the customers. By default a registry allows an address
 // 1,000 requests a second. A walk makes at most two requests per customer, which leaves most of that limit for client requests.
-// At twice this rate, listing the customers saturates two cores if the store is PostgreSQL.
+// At twice passLookupsPerSecond, listing the customers saturates two cores if the store is PostgreSQL.
 const passLookupsPerSecond = 100
 
 // The values for the last argument of Resolver.ResolveAndCache, which says whether to bypass the cache.
@@ -245,19 +246,19 @@ func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID
 	})
 	p = result.(*ResolvedRecord)
 
-	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. That applies even to
-	// a deactivated record: the account's newer version shows that a recovery has undone the deactivation. An erased record stays
-	// gone.
+	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. Do so even if the
+	// record is deactivated, because the account's newer version shows that a recovery has undone the deactivation. An erased
+	// record is still treated as gone.
 	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
 		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
 }
 
-// RefreshIfEpochBelow makes sure that the organisation's record has at least the epoch that a grant names. A lower epoch means
-// that the holder has seen a newer record, so RefreshIfEpochBelow fetches the newest record from the registry. If the fetch
-// fails, the organisation is returned as unproved. With the stale record, the gate would wrongly reject a new grant as issued to
-// a different owner.
+// RefreshIfEpochBelow makes sure that the organisation's record has at least the epoch that a grant names. If the record's epoch
+// is lower, the holder has seen a newer record, so RefreshIfEpochBelow fetches the newest record from the registry. If the fetch
+// fails, the organisation is returned as unproved. Returning the stale record instead would make the gate wrongly reject a new
+// grant as issued to a different owner.
 func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *ResolvedRecord, epoch uint64) *ResolvedRecord {
 	if organisation.Record == nil || organisation.Epoch >= epoch {
 		return organisation
@@ -294,8 +295,8 @@ func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, skipCac
 	return p
 }
 
-// find queries the underlying resolver. It saves the record's keys in the store if they have changed, or if the stored proof is
-// at least storeEvery older than the new one.
+// find queries the underlying resolver. It saves the record's keys in the store if they have changed. It also saves them if the
+// stored proof is older than the new proof by storeEvery or more.
 func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *ResolvedRecord {
 	p := &ResolvedRecord{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)

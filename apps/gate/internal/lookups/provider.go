@@ -66,8 +66,8 @@ func (pv *Provider) RestoreIdentity(stored rows.Identity) {
 func (pv *Provider) LastProvedRecord() *ResolvedRecord { return pv.lastProved.Load() }
 
 // NowLowerBound returns the earlier of two times: the gate's clock, and the time of the provider's last registry proof. Before
-// the first proof, it returns rows.DueImmediately. All deletions on expiry use this time, so a single wrong clock cannot delete
-// anything early. It does not wait for a registry.
+// the first proof, it returns rows.DueImmediately. The gate uses this time whenever it deletes something that has expired, so a
+// single wrong clock cannot cause an early deletion. NowLowerBound does not wait for a registry.
 func (pv *Provider) NowLowerBound() time.Time {
 	p := pv.LastProvedRecord()
 	if p == nil || p.asOf.IsZero() {
@@ -97,8 +97,8 @@ func (pv *Provider) RequireIdentity(ctx context.Context) error {
 	return nil
 }
 
-// Record returns the provider's record, and updates the identity from it. It returns an error if the gate may not act for the
-// provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
+// Record returns the provider's record, and updates the gate's identity from it. It returns an error if the gate may not act for
+// the provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
 func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
 	p := pv.Lookups.Get(ctx, pv.ID)
 	if p.Unproved != nil {
@@ -187,8 +187,8 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *ResolvedRecord) error
 	return nil
 }
 
-// replaceIdentity stores the given identity, and reports whether it differs from the previous one. It ignores an identity from an
-// older proof, which a concurrent request may still hold.
+// replaceIdentity stores the given identity, and reports whether it differs from the previous one. It ignores the identity if it
+// comes from an older proof than the previous one. That can happen when requests run concurrently.
 func (pv *Provider) replaceIdentity(next rows.Identity, signer jws.Signer, asOf time.Time) bool {
 	for {
 		old := pv.self.Load()

@@ -12,8 +12,8 @@ import (
 )
 
 // This file detects changes of the provider's rotation keys. Those keys control the provider's identity, and a theft can be
-// undone only for a few days. The gate compares the current record with an earlier version from the registry. It therefore needs
-// no stored state, and also detects a change that was made while the gate was down.
+// undone only for a few days. The gate compares the current record with an earlier version, which it fetches from the registry.
+// The check therefore needs no stored state, and also detects a change that was made while the gate was down.
 
 const (
 	// rotationWatch is how long a change is reported. It is a registry's default recovery window.

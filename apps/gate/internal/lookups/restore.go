@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file compares a record with the version stored in its account, in case the registry has been restored since. A restore
-// makes sequence numbers unreliable: a thief's updates can reuse a lost number, and the owner's repair may have a lower number
-// than the lost change.
+// This file compares a record with the version stored in its account, in case the registry was restored after that version was
+// stored. A restore makes sequence numbers unreliable: a thief's updates can reuse a lost number, and the owner's repair may have
+// a lower number than the lost change.
 //
 // The account therefore stores the resolver's summary of the record (resolver.Resolver.Mark). Once one of the provider's gates
-// has verified a change, all its gates reject any version of the record without that change.
+// has verified a change, all of the provider's gates reject any version of the record without that change.
 
 // lostChange returns the error for clients when a registry restore has lost a change to a record, and the record's owner has not
 // yet made the change again.
@@ -27,8 +27,8 @@ func lostChange(id registry.ID) *grant.Error {
 
 // resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
 func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) (*resolver.Result, error) {
-	// The deadline applies only to the resolver. When the deadline passes, the resolver returns its last proof, and there must
-	// still be time to check that proof against the store.
+	// The deadline applies only to the resolver, and not to the store. When the deadline passes, the resolver returns its last
+	// proof. The gate then still needs time to check that proof against the store.
 	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 
@@ -73,7 +73,7 @@ func provedResult(r *resolver.Result, err error) *resolver.Result {
 }
 
 // replaces compares two log origins. It reports whether the first has the same country as the second, and a higher timeline
-// number. Either may be empty.
+// number. Either origin may be empty.
 func replaces(later, earlier string) bool {
 	country, timeline := proof.SplitOrigin(later)
 	earlierCountry, earlierTimeline := proof.SplitOrigin(earlier)

@@ -113,8 +113,8 @@ func (m *Sweeper) RunDueJobs(ctx context.Context) error {
 	}
 }
 
-// forgetOldFailures makes failed jobs runnable again once retryJobAfter has passed. It also drops failure times far in the
-// future, which mean that the clock was set back.
+// forgetOldFailures makes failed jobs runnable again once retryJobAfter has passed. It also forgets a failure whose time is far
+// in the future, because such a time means that the clock was set back.
 func (m *Sweeper) forgetOldFailures() {
 	now := m.Now()
 	for key, at := range m.failedAt.Range {
@@ -151,7 +151,7 @@ type sweepRun struct {
 	failure      error // the error of the last job that failed
 
 	// postponed holds the keys of failed receipt jobs, and of erase jobs that returned grants.ErrUndecided. The next sweep
-	// retries them without the usual delay, because a company is waiting for each.
+	// retries these jobs without the usual delay, because a company is waiting for the result of each.
 	postponed map[string]bool
 	// timedOut holds the countries whose registry timed out during an erasure. The sweep skips further erasures in these
 	// countries.

@@ -78,8 +78,8 @@ type heartbeatPruner interface {
 	PruneHeartbeat(ctx context.Context, owner string) (removed int, _ error)
 }
 
-// PruneOldHeartbeats removes old versions of the heartbeat object until ctx is cancelled. While nothing is removed, for example
-// because the bucket is unversioned or denies the request, it backs off to one attempt an hour.
+// PruneOldHeartbeats removes old versions of the heartbeat object until ctx is cancelled. If its attempts remove nothing, it
+// backs off to one attempt an hour. That happens if the bucket is unversioned or denies the request, for example.
 func (o *DeletionGuard) PruneOldHeartbeats(ctx context.Context) {
 	bucket, ok := o.Blobs.(heartbeatPruner)
 	if !ok {

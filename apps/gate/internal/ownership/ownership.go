@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a copy of a gate from acting as the original (DESIGN.md, "Copies"). The two have different
-// stores, but may have the same bucket or upstream. A file that is garbage in one store can be live in the other.
+// This file keeps a copy of a gate from acting as the original (DESIGN.md, "Copies"). The two have different stores, but may have
+// the same bucket or upstream. A file that is garbage in one store can be live in the other.
 
 const (
 	heartbeatInterval = 10 * time.Second // the time between two renewals of the bucket's heartbeat
@@ -165,8 +165,9 @@ func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. However, if the running gate
-	// really shares this store, it will add this gate to the store's owners. Stop watching the heartbeat as soon as that happens.
+	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. However, if the gate that
+	// writes the heartbeat really shares this store, that gate will add this one to the store's owners. Stop watching the
+	// heartbeat as soon as that happens.
 	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -192,7 +193,7 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 }
 
 // DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. Such a copy lists the
-// gate as an owner, but lacks the commit that the bucket's heartbeat names.
+// gate as an owner, but lacks the commit named in the bucket's heartbeat.
 //
 // Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
 func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat Heartbeat) {

@@ -9,17 +9,19 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 )
 
-// This file replays the deletes and undeletes of one customer file from the journal. The store may have lost them, for example in
-// a restore. A file has at most one live version, and any number of deleted or overwritten versions in the trash.
+// This file replays, from the journal, the deletions and undeletions of a single file. The store may have lost these events, for
+// example in a restore. A file has at most one live version, and any number of deleted or overwritten versions in the trash.
 //
 // Events are ordered by a counter that rises within the holder's account. Each journal entry carries a counter. A version records
 // the counter of its upload. In File.Act, it also records the counter of its last delete or undelete.
 
 // fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the result
-// must not depend on their order. To ensure that, each replay saves what it learns in the versions' rows, for the next replay.
+// must not depend on their order. To ensure that, each replay saves its findings in the versions' rows, where the next replay
+// reads them.
 //
-// The current version is the one that was most recently stored, deleted or undeleted. It is the only candidate for being live. If
-// an entry names a version that is still in the store, the entry affects only that version, and only if the entry is newer.
+// The current version is the one that was most recently stored, deleted or undeleted. It is the only candidate for being live. An
+// entry may name a version that is still in the store. Such an entry affects only that version, and only if the entry is newer
+// than the version's last change.
 //
 // The current version also substitutes for newer versions that the store has lost. For example, the store has only v1, while the
 // holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks v1 with
@@ -75,9 +77,9 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// current returns the version with the highest counter. If this replay has not changed that version, current prefers the live
-// version, if there is one. The reason is that an earlier release may have undeleted the live version without raising its
-// counter.
+// current normally returns the version with the highest counter. It returns the live version instead if there is one, and this
+// replay has not changed the version with the highest counter. The reason is that an earlier release may have undeleted the live
+// version without raising its counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {

@@ -18,7 +18,7 @@ import (
 )
 
 // This file repairs a store that has lost writes, as after a restore from a backup. The revocation journal is a file outside the
-// store, with an entry for each revocation, deletion, block and the like. Replaying it keeps these in force.
+// store, with an entry for each revocation, deletion, block and the like. Replaying the journal keeps those operations in force.
 //
 // Deleted folders and files stay in the trash until they are purged.
 //
@@ -30,8 +30,9 @@ import (
 // so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an upstream
 // storage server.
 //
-// Entries that end a grant (by revoking or replacing it) or claim a folder are applied immediately. Other entries name their
-// subject (a folder, a customer or an invitation) only by a hash, its alias. A matcher finds their rows.
+// An entry that revokes or replaces a grant is applied immediately, and so is an entry that claims a folder. Other entries
+// identify their subject (a folder, a customer or an invitation) only by a hash, called the alias. A matcher finds the rows for
+// those entries.
 type Replayer struct {
 	store         rows.Store
 	trash         *trash.Bin
@@ -152,8 +153,8 @@ func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal
 	})
 }
 
-// erase repeats a customer's erasure. If the erasure is already in progress, erase does nothing: maintenance.Sweeper will finish
-// the erasure, and also delete the files at an upstream.
+// erase repeats a customer's erasure. If the erasure is already in progress, this method does nothing: maintenance.Sweeper will
+// finish the erasure, and also delete the files at an upstream.
 func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
@@ -163,9 +164,9 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 			return nil
 		}
 
-		// Keep a customer who rejoined after the erasure. A customer's alias includes Since, the time of joining, so the entry
-		// usually does not match a customer who rejoined. An earlier release leaves Since at 0, however. In that case, a folder
-		// that is newer than the erasure shows that the customer rejoined.
+		// Keep a customer who rejoined after the erasure. A customer's alias includes the field Since, which is the time of
+		// joining. The entry therefore usually does not match a customer who rejoined. However, an earlier release leaves Since
+		// at 0. In that case, a folder that is newer than the erasure shows that the customer rejoined.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.FoldersOf(passport), func(p rows.Folder) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace

@@ -84,8 +84,8 @@ func (gd *Guard) replayFrom(ctx context.Context, offset int64, rolledBack bool) 
 			return nil
 		}
 
-		// After a crash, each entry since the last heartbeat still has its journal job, which was committed together with the
-		// change. So a pending job proves that the store has the entry.
+		// After a crash, each entry since the last heartbeat still has its journal job. The job was committed in the same
+		// transaction as the entry's change, so a pending job proves that the store has that change.
 		jobs := rows.PrefixJob + rows.TimeKey(rows.DueImmediately) + "/" + string(rows.JobJournal) + "/"
 		for _, e := range rows.Scan[rows.RawValue](t, jobs, "", 100*rows.PageSize) {
 			stored[e.Key] = true

@@ -14,9 +14,9 @@ import (
 
 // cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
 //
-// A record that is read after a rollback proves nothing. The gate may have restarted and deleted the record, and the rollback may
-// have undone the deletion. A running gate therefore trusts only Guard.stopped, which it filled at its last verification before
-// the rollback.
+// After a rollback, a record in the store proves nothing. The gate may have restarted and deleted the record, and the rollback
+// may have undone the deletion. A running gate therefore trusts only the records in Guard.stopped. It read those at its last
+// verification before the rollback.
 type cleanStop struct {
 	Time int64 // Unix time of the gate's last heartbeat in the store
 	Size int64 // size of the gate's journal, in bytes
@@ -51,9 +51,9 @@ func stoppedGates(t *rows.Txn) map[string]int64 {
 	return sizes
 }
 
-// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. This requires that the
-// other gate had stopped by the last verification before the rollback, and that the store's offset is at the end of that journal.
-// The caller holds checkLock.
+// hasWholeJournal reports whether a rolled-back store contains every entry of another gate's journal. Two conditions must hold.
+// The other gate had stopped by the last verification before the rollback, and the offset saved in the store is at the end of
+// that gate's journal. The caller holds checkLock.
 func (gd *Guard) hasWholeJournal(t *rows.Txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64

@@ -20,12 +20,12 @@ import (
 // its access back. So the gate also appends each revocation and deletion to a local file, the revocation journal. When it finds
 // that the store was rolled back, it replays the journal: it applies the entries to the store again.
 
-// Guard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback
-// (apps/DESIGN.md, section 7). It appends each transaction's entries to the journal. It also delays reads and writes until
-// the store is verified, which means checked for a rollback.
+// Guard wraps the store for the rest of the gate, and keeps revocations and deletions in force across a rollback (apps/DESIGN.md,
+// section 7). It appends each transaction's entries to the journal. It also delays reads and writes until it has verified the
+// store, that is, checked the store for a rollback.
 //
-// The check (rollback.go) uses stamps: counters in the store that each update raises. The gate remembers their values, so a
-// lower stamp in the store shows that commits were lost.
+// The check (rollback.go) uses stamps: counters in the store that each update raises. The gate remembers their values. If a stamp
+// in the store is lower than the remembered value, commits were lost.
 type Guard struct {
 	storage.Rows // the underlying store
 
@@ -47,15 +47,15 @@ type Guard struct {
 	pending sync.Map
 
 	// dirty is true if an update has run or failed since the last heartbeat. The heartbeat is a periodic write to the store. It
-	// shows other gates that this gate is running, and how much of its journal the store contains.
+	// shows other gates that this gate is running, and how much of this gate's journal the store contains.
 	dirty atomic.Bool
 
 	replaced atomic.Bool // the last verification found a different store
 
 	mu sync.Mutex
 
-	// An update also stores each journal entry as a job row, in case the append fails. journaledKeys lists the job rows whose
-	// entries have reached the journal. The next heartbeat deletes these rows.
+	// journaledKeys lists the job rows whose entries have reached the journal. The next heartbeat deletes these rows. They exist
+	// because an update also stores each journal entry as a job row, in case the append to the journal fails.
 	journaledKeys []string
 
 	// checkLock is a mutex that supports a timeout. It is held during a verification, and guards the fields below.
