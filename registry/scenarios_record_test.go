@@ -39,8 +39,8 @@ func (s *scene) wantHeld(want ...Disclosure) {
 	}
 }
 
-// wantRecordsInvalid applies each change to a valid record, and expects that creating the result fails with Invalid. Each key of
-// changes has the form "error substring: case name".
+// wantRecordsInvalid applies each change to a valid record, and expects the registry to reject the changed record as Invalid.
+// Each key of the map "changes" has the form "error substring: case name".
 func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(*Record)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
@@ -281,8 +281,8 @@ var goodEndpoints = []string{
 	"https://vault.example:444/", "https://0x7f.example/", "https://a/",
 }
 
-// wantStrandsInvalid applies each change to a valid strand, and expects that creating a passport with it fails with Invalid. Each
-// key of changes has the form "error substring: case name".
+// wantStrandsInvalid applies each change to a valid strand, and expects the registry to reject a new passport with the changed
+// strand as Invalid. Each key of the map "changes" has the form "error substring: case name".
 func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 	s.Helper()
 	for what, change := range sorted(changes) {

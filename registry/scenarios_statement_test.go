@@ -310,8 +310,8 @@ var acceptanceScenarios = map[string]scenario{
 	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 
-		// The function "at" submits an acceptance or a withdrawal with this iat, in seconds. It expects an error of the given
-		// kind, or success if kind is empty.
+		// The function "at" submits an acceptance or a withdrawal with the given iat, in seconds. It expects an error of the
+		// given kind, or success if kind is empty.
 		at := func(kind Kind, iat int64, accepted bool) {
 			c := s.draftAcceptance(vault, x)
 			c.Iat = iat

@@ -71,8 +71,8 @@ func (s *scene) signEdited(signer string, content Content, part, by string, ds .
 	return AppendOperation(nil, msg, ds)
 }
 
-// submitText submits the text of an operation, and records the step. If kind is empty, it expects success. Otherwise it expects
-// an error of that kind that contains wantText. If known is true, it expects the operation to be reported as a duplicate.
+// submitText submits the text of an operation, and records the step. If kind is empty, it expects success. Otherwise the error
+// must have that kind and contain wantText. If known is true, the operation must be reported as a duplicate.
 func (s *scene) submitText(raw []byte, known bool, kind Kind, wantText string) *Operation {
 	s.Helper()
 	st := step{Time: s.now, Operation: string(raw), Known: known, Error: kind, Says: wantText}
@@ -162,8 +162,8 @@ func (s *scene) submitStatusText(kind Kind, wantText, text string, known bool) {
 	s.recordStep(st, o, err)
 }
 
-// submitAcceptance signs an acceptance with the key named signer, puts keyID in its header, submits it, and returns its text. If
-// kind is empty, it expects success.
+// submitAcceptance signs and submits an acceptance, and returns the signed text. signer names the signing key, and keyID goes
+// into the JWS header. If kind is empty, the submission must succeed.
 func (s *scene) submitAcceptance(kind Kind, wantText, signer, keyID string, c AcceptanceContent) string {
 	s.Helper()
 	if c.Iat == 0 {

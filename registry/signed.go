@@ -14,8 +14,8 @@ type Signed interface {
 	Bytes() []byte        // the object as it was sent
 }
 
-// Statement is the signed text of a statement: a compact JWS that follows the same rules as an operation's. Each statement type,
-// such as Acceptance, embeds a Statement and its own content type.
+// Statement is the signed text of a statement. It is a compact JWS, and follows the same rules as the JWS of an operation. Each
+// statement type, such as Acceptance, embeds both a Statement and a struct with the statement's content.
 type Statement struct {
 	Name    OpID
 	message jws.Message
@@ -73,7 +73,7 @@ func (s *Statement) listedKey(iss ID) (id string, err error) {
 }
 
 // verify checks the signature against the issuer's key with the given ID. The argument "record" is the record of the issuer iss,
-// and may be nil. The error's kind is Forbidden if there is no such key, or BadSignature.
+// and may be nil. The error's kind is Forbidden if there is no such key, and BadSignature if the signature is wrong.
 func (s *Statement) verify(iss ID, record *Record, id string) error {
 	var key Key
 	if record != nil {

@@ -171,8 +171,8 @@ type AcceptanceEnv struct {
 	Signature      error // the result of Acceptance.Verify, or nil if the proposer has already verified the signature
 }
 
-// Check validates the acceptance a in the order given in registry/FORMAT.md, and returns the strand's new state. s is the
-// strand's current state, or nil if the strand has no statement yet.
+// Check validates the acceptance a, and returns the strand's new state. registry/FORMAT.md gives the order of the checks. s is
+// the strand's current state, or nil if the strand has no statement yet.
 //
 // A passport's digests are public, but it is secret which of them belong to private strands, and who provides those strands.
 // Check therefore reveals a private strand only to its provider. Anyone else gets the same error as for a strand that does not
@@ -253,7 +253,7 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 
 // Verify checks the signature with the key that the provider's record lists under KeyID. Pass the record of a.Iss, or nil if
 // there is none. Call Verify before looking up anything that is not public. The error's kind is Forbidden if there is no such
-// key, or BadSignature.
+// key, and BadSignature if the signature is wrong.
 func (a *Acceptance) Verify(provider *Record) error {
 	return a.verify(a.Iss, provider, a.KeyID)
 }

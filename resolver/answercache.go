@@ -16,14 +16,14 @@ import (
 
 // This file caches verified answers. Package freshness decides when a cached answer may be used:
 //
-// Normally an answer is used until its TTL ends. While its country is unreachable, it is used for longer, as a "fallback" that
-// is marked as stale. In both cases it must agree with the stored counts. A count is the highest number of log entries that
-// was proved for a record, or for one of its strands (pointers to vaults) or their providers. A count that has risen reveals a
+// Normally an answer is used until its TTL ends. While its country is unreachable, the answer is used for longer, as a "fallback"
+// that is marked as stale. In both cases the answer must agree with the stored counts. Each record, strand (pointer to a vault)
+// and provider has a count: the highest number of log entries that has been proved for it. A count that has risen reveals a
 // change that the answer lacks.
 //
-// Throughout, reg is the registry of the country that is asked: its nodes, and the keys that are trusted for it. These keys
-// come from a trust file, or from the root zone, which is the signed list of all countries. An answer with an empty Status
-// proves that the record does not exist.
+// Throughout, reg describes the registry that is queried, and lists its nodes and trusted keys. These keys come from a trust file
+// or from the root zone. The root zone is the signed list of all countries. An answer with an empty Status proves that the record
+// does not exist.
 
 // answerCache is the middle layer. It returns one country's answer about one record, and calls the fetcher on a cache miss.
 // Only answerCache reads and writes the namespace Answers.

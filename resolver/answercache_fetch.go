@@ -14,8 +14,8 @@ import (
 // startFetch starts a fetch for a query, or joins another caller's fetch. It fails only if Query.Miss returns an error.
 func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry,
 	q Query) (*flight.Flight[*answer], error) {
-	// A Fresh lookup in a batch does not share its fetch. The batch may have prefetched the bundle before the other caller's call
-	// began, so the bundle would not be fresh enough for that caller.
+	// A Fresh lookup in a batch does not share its fetch. The batch may have prefetched the bundle before a second Fresh lookup
+	// began. That bundle would be too old for the second lookup.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
 		if next := c.fresh.QueuedFlight(c.fetchName(country, id, reg, q)); next != nil {
@@ -50,8 +50,8 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	return c.flights.JoinOrStart(c.fetchName(country, id, reg, q), fetch), nil
 }
 
-// fetchName returns the key under which calls share a fetch. Two calls get the same key if they have the same query and
-// trusted keys, and Forget (which increments the generation) was not called between them.
+// fetchName returns the key under which calls share a fetch. Two calls get the same key if they have the same query, trusted keys
+// and generation. Forget increments the generation, so later calls get a new key.
 func (c *answerCache) fetchName(country registry.Country, id registry.ID, reg Registry, q Query) string {
 	sum := reg.Signers.Sum()
 	generation := c.store.generations.generation(id).number
@@ -94,8 +94,8 @@ func mayBeOldTrust(failure *Error) bool {
 // Forget was called after the fetch began.
 //
 // A fetch can also prove records that were not requested, such as a provider's. The answer for such a record is stored only if it
-// supersedes a cached answer. A partial answer lacks the proof of a provider. It never replaces an answer that could still be
-// served during an outage.
+// supersedes a cached answer. A partial answer lacks the proof of a provider. If the cached answer could still be served during
+// an outage, a partial answer replaces it only if the record or its strands have changed.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, requested bool) {
 		replacesNothing := !requested && a.Due == nil // Due is set if the answer raises the counts of a known record

@@ -12,9 +12,9 @@ import (
 )
 
 // This file applies a followed log to the cached answers of that log's country. If the log has no new leaf for any of an answer's
-// subjects, the answer is "extended". That means it is treated as if the follower's last poll had fetched it, with that poll's
-// checkpoint. All other caching rules then apply as usual. The stored answer is not rewritten, so the cost of following does not
-// depend on the number of cached answers.
+// subjects, the answer is "extended". An extended answer gets the time and the checkpoint of the follower's last poll, as if it
+// had been fetched then. All other caching rules then apply as usual. The stored answer is not rewritten, so the cost of
+// following does not depend on the number of cached answers.
 
 // ttlExtension holds the extra data that is needed to extend a stored answer's TTL. It is set only for followed
 // countries.
@@ -85,7 +85,7 @@ func (changes logChanges) changed() bool {
 }
 
 // extend advances a cached answer's proof and fetch time to the follower's last poll, if the log shows no change to the record.
-// The caller must check that the keys which verified that poll are still trusted.
+// The caller must check that the poll was verified with keys that are still trusted.
 func (c *answerCache) extend(a *answer, changes logChanges) {
 	if changes.state == nil || a.Extensible == nil || changes.state.polled.Sub(a.fetched) >= a.followedLife() {
 		return
@@ -119,8 +119,8 @@ func (a *answer) isVerifiedUnder(reg Registry) bool {
 	return sameSigners && a.Extensible.Zone == reg.trustVersion().zone.Targets.Version
 }
 
-// followedLife returns how long after its fetch an answer can stay cached while the log is followed: between 18 hours and nearly
-// a day. The duration varies by record, so that answers fetched together do not expire together.
+// followedLife returns how long an answer can stay cached while the log is followed, measured from the answer's fetch. The result
+// is between 18 hours and nearly a day. The duration varies by record, so that answers fetched together do not expire together.
 func (a *answer) followedLife() time.Duration {
 	const shortest = 18 * time.Hour
 	const longest = LongestStale - proof.MaxAge // the last poll's seal stays valid for another proof.MaxAge

@@ -53,8 +53,8 @@ func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, tt
 	return a
 }
 
-// staleFallback returns the cached answer, marked as stale, or nil if it must not be used during an outage. If any provider has
-// changed, the answer omits the endpoints of all providers in this country.
+// staleFallback returns the cached answer, marked as stale. The result is nil if that answer must not be used during an outage.
+// If any provider has changed, the answer omits the endpoints of all providers in this country.
 func (c *answerCache) staleFallback(s countryStore, id registry.ID, reg Registry) *answer {
 	defer s.lock(id).Unlock()
 

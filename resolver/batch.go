@@ -8,7 +8,8 @@ import (
 )
 
 // Batch is a list of identifiers that a caller is about to resolve. It lets the resolver prefetch the proofs of uncached
-// identifiers in bulk, and verify their checkpoint once. It changes no result. It is safe for concurrent use.
+// identifiers in bulk, and verify their shared checkpoint only once. Lookups return the same results with or without a Batch. A
+// Batch is safe for concurrent use.
 type Batch struct {
 	prefetch prefetcher
 }
@@ -17,8 +18,8 @@ type Batch struct {
 // Query.Batch set, and then call Close. Call Find from several goroutines, so that verification uses all cores and the cache's
 // disk writes overlap.
 //
-// A proof may be fetched a few seconds before the Find call that uses it, even with Query.Fresh, but never before NewBatch. If
-// Options.Refresh is positive, a prefetched proof is used only within that time.
+// Even with Query.Fresh, Find may use a proof that was prefetched a few seconds earlier. No proof is prefetched before the call
+// of NewBatch. If Options.Refresh is positive, it limits the age of a prefetched proof.
 func (r *Resolver) NewBatch(dids []string) *Batch {
 	b := &Batch{prefetcher{fetcher: r.fetcher, queues: map[*queue]bool{}}}
 	b.prefetch.life, b.prefetch.end = context.WithCancel(r.fetcher.runner.Context())
@@ -33,6 +34,6 @@ func (r *Resolver) NewBatch(dids []string) *Batch {
 	return b
 }
 
-// Close cancels the requests of the batch, and waits for them. Call it as soon as the last Find has returned, because an
-// open batch counts against the prefetch limit that all batches share. It may be called more than once.
+// Close cancels the requests of the batch, and waits for them to end. Call Close as soon as the last Find has returned, because
+// an open batch counts against the prefetch limit that all batches share. Close may be called more than once.
 func (b *Batch) Close() { b.prefetch.close() }

@@ -47,8 +47,8 @@ func (d *distant) useHTTP2() *atomic.Int64 {
 }
 
 // A batch's goroutines can start in any order. If they start in reverse order, nothing is prefetched, so each lookup sends its
-// own request. All the passports share one provider, which takes one more request. All of these requests must reuse the existing
-// connection.
+// own request. The passports share one provider, and fetching its record takes one more request. All of these requests must reuse
+// the existing connection.
 func TestNewBatchReusesExistingConnection(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(16)

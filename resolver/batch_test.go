@@ -28,8 +28,8 @@ const (
 	groupEnd   = 8 // the last index of the third group
 )
 
-// createBatch creates ten passports. It returns their identifiers, plus Alice's, an unknown one, a duplicate and an invalid one.
-// It also stops the resolver's clock, so that only the test advances it.
+// createBatch creates ten passports. It returns their identifiers, plus four more: Alice's, an unknown one, a duplicate and an
+// invalid one. It also freezes the resolver's clock, so that time advances only when the test says so.
 func (f *fixture) createBatch() (dids []string) {
 	now := time.Now()
 	f.options.Now = func() time.Time { return now.Add(time.Duration(f.ahead.Load())) }
@@ -71,8 +71,8 @@ func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before fu
 	return all
 }
 
-// editBatchLines serves the view v, and passes the lines of each batch response through the edit function. The "alone" counter
-// counts the requests for single bundles.
+// editBatchLines serves the snapshot v, and passes the lines of each batch response through the function "edit". It increments
+// "alone" at each request for a single bundle.
 func editBatchLines(v rogue.Snapshot, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
@@ -336,7 +336,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 	}
 }
 
-// The resolver stores how many log entries a record has, and uses that count to detect a later rollback. It must store the count
+// The resolver stores how many log entries a record has, and uses that count to detect a later rollback. The count must be stored
 // before Find returns.
 func TestBatchStoresEntryCountBeforeLookupReturns(t *testing.T) {
 	t.Parallel()

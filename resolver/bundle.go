@@ -15,8 +15,8 @@ import (
 // Each call fetches the bundle from the record's current country and verifies it, so Bundle fails during an outage. With q.Fresh
 // or q.Linearizable, the bundle includes all acknowledged writes.
 //
-// Bundle returns the same errors as Find. It also fails with Unverifiable if a restore of the registry has lost a proved change
-// to one of the strands or their providers.
+// Bundle returns the same errors as Find. It also fails with Unverifiable if a strand or a strand's provider had a proved change,
+// and a restore of the registry has lost that change.
 func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, error) {
 	// Call Find first, to learn the record's current country and the version that q selects.
 	q.RecordOnly = true

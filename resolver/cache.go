@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file defines the resolver's storage. Besides answers, it holds what was proved earlier, so that the resolver notices if
-// a registry rolls back or forks its log. A subject is an item in that log: a record, or a strand (a passport's pointer to a
-// vault). Its count is the highest number of log entries that was proved for it.
+// This file defines the resolver's storage. The storage holds answers, and also facts that were proved earlier, so that the
+// resolver notices if a registry rolls back or forks its log. A subject is an item in that log: a record, or a strand (a
+// passport's pointer to a vault). A subject's count is the highest number of log entries that has been proved for the subject.
 
-// Cache is the key-value storage of a resolver. It must be safe for concurrent use. Its content is trusted: write access
-// to it is enough to control the resolver's answers.
+// Cache is the key-value storage of a resolver. It must be safe for concurrent use. The resolver trusts the content, so anybody
+// who can write to the Cache controls the resolver's answers.
 type Cache interface {
 	// Get returns a value, or nil if there is none.
 	Get(Shelf, Key) ([]byte, error)
@@ -37,8 +37,8 @@ func keyOf(name string) Key { return sha256.Sum256([]byte(name)) }
 // Shelf is a namespace of a Cache, like a bucket in bbolt. A Cache may evict Answers at any time. It must keep all other values,
 // and should make them durable before Update returns. If such a value is lost, a registry could roll back a change unnoticed.
 //
-// Losing an answer does little harm: the record is fetched again, and the only cost is that no stale answer is available if its
-// country is unreachable. The resolver writes an answer before it writes the counts that the answer proves.
+// Losing an answer does little harm, because the record is fetched again. The only cost is that no stale answer is available
+// while the record's country is unreachable. The resolver writes an answer before it writes the counts that the answer proves.
 type Shelf string
 
 // The namespaces of a Cache.
@@ -85,8 +85,8 @@ func (s *store) forCountry(country registry.Country, stamp *Stamp) countryStore 
 	return countryStore{s, country, stamp}
 }
 
-// SubjectKey returns the key of a subject in Answers and Counts. It includes the country, because a passport may have
-// entries in several logs, and one log must not affect what is stored for another.
+// SubjectKey returns the key of a subject in Answers and Counts. The key includes the country, because a passport may have
+// entries in several countries' logs. One log must not affect what is stored for another.
 func SubjectKey(country registry.Country, subject merkle.Key) Key {
 	return sha256.Sum256(append(subject[:], country...))
 }

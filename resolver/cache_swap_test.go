@@ -22,8 +22,8 @@ func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	return d.Cache.Update(s, k, change)
 }
 
-// Of concurrent swaps from the same old value (nil, for an absent key), exactly one wins and writes. A swap that waits
-// for its turn still honours its deadline.
+// Several concurrent swaps expect the same old value, which is nil for an absent key. Exactly one of them wins and writes. A swap
+// that waits for its turn still honours its deadline.
 func TestOnlyOneConcurrentSwapSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{Cache: NewMemory(1), release: make(chan struct{})}

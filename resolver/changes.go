@@ -11,16 +11,16 @@ import (
 	"github.com/dcann/dcann/resolver/internal/follow"
 )
 
-// This file implements the change feed, which lets callers invalidate their own caches from the log leaves that the followers
-// have verified. A token names a subject of a log: a record or a strand. Changes lists the tokens that have changed, and
-// Result.Watch lists the tokens that a result depends on.
+// This file implements the change feed, with which callers invalidate their own caches. The feed is built from the log leaves
+// that the followers have verified. A token names a subject of a log: a record or a strand. Changes lists the tokens that have
+// changed, and Result.Watch lists the tokens that a result depends on.
 
 // Changes returns the changes in the followed countries' logs after a cursor, and the next cursor. If there are no changes, it
 // waits until one arrives or ctx ends. It sends no requests itself, and stores nothing about the caller.
 //
 // The caller must repeat a lookup if the result's Watch contains a changed token, or any token of a country in Recheck. The
-// repeated lookup must set Query.After to the new cursor. The feed does not cover a result that has no Watch, so the caller must
-// repeat such a lookup later.
+// repeated lookup must set Query.After to the new cursor. The feed does not cover a result that has no Watch. The caller must
+// repeat that result's lookup later, without waiting for the feed.
 func (r *Resolver) Changes(ctx context.Context, after Cursor) (wire.Changes, Cursor) {
 	r.AwaitChanges(ctx, after)
 	return r.changesAfter(after)
@@ -111,9 +111,9 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 	return keys, next, kept
 }
 
-// newestChanges returns the subjects of the newest leaves, up to the given limit. It reads only leaves that were added since the
-// log had the size "after", and that are still in the table. These subjects are known to have changed. The caller can recheck
-// them first, because rechecking a whole country is slow.
+// newestChanges returns the subjects of the newest leaves, up to the given limit. It reads only the leaves that are still in the
+// table, starting at the log size "after". The returned subjects are known to have changed. The caller can recheck them first,
+// because rechecking a whole country is slow.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.SummarizeChanges().From)
 	if after == 0 || from >= f.proof.Size {
@@ -200,8 +200,8 @@ func (f *followers) canServe(c *Cursor, a *answer) bool {
 	return !c.isAheadOf(a) && !lacksTokens
 }
 
-// withWatch sets a.Watch, provided that Resolver.Changes will report every change to the answer from the cursor onwards. It
-// returns the answer. The cursor may be nil.
+// withWatch returns the answer, with a.Watch set if possible. Watch is set only if Resolver.Changes will report every change to
+// the answer from the cursor onwards. The cursor may be nil.
 func (f *followers) withWatch(c *Cursor, a *answer, reg Registry) *answer {
 	if c == nil || c.isAheadOf(a) || a.Extensible == nil || a.partial || a.past || !a.isVerifiedUnder(reg) {
 		return a

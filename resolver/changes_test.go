@@ -264,9 +264,9 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 	}
 }
 
-// A resolver is stuck if it has verified a branch of the log that a rollback then discards: it cannot follow the new branch. A
-// stuck resolver must wait when it receives a cursor from the new branch. If the resolver demanded a recheck instead, a caller
-// that alternates between resolvers would recheck forever.
+// A resolver has verified a branch of the log, and a rollback then discards that branch. The resolver is now stuck, because it
+// cannot follow the new branch. A stuck resolver must wait when it receives a cursor from the new branch. If the resolver
+// demanded a recheck instead, a caller that alternates between resolvers would recheck forever.
 func TestStuckResolverReturnsCursorUnchanged(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		image := d.Fork()
@@ -322,8 +322,8 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 		first, cursor := d.changes(Cursor{})
 		d.UpdateAlice()
 		d.skip(0)
-		// A cursor without a fingerprint holds a proof's time, which may be a witness's timestamp in whole seconds. If that time
-		// is much earlier than expected, the cursor is from a lost branch.
+		// A cursor without a fingerprint holds a proof's time instead. That time may be up to a second early, because witnesses'
+		// timestamps are in whole seconds. If the time is much earlier than expected, the cursor is from a lost branch.
 		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
 			pos := cursor.positions[rogue.DefaultCountry]
 			pos.Content = follow.LogFingerprint(first.AsOf[rogue.DefaultCountry].Millis().Time().Add(-earlier).UnixMilli())
@@ -409,8 +409,8 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 	})
 }
 
-// A new server may be late to start following a country, because it has no root zone yet. Results that it cached shortly before
-// it started following must still get Watch tokens.
+// A new server may be late to start following a country, because it has no root zone yet. The server may cache results shortly
+// before it starts following. Those results must still get Watch tokens.
 func TestCachedAnswerGainsTokensWhenCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value

@@ -96,7 +96,7 @@ func (l *lookup) commit(a *answer, requested bool) error {
 	}
 
 	// If a sum differs from the answer's sum, a concurrent call has proved something newer. If only a provider has changed, the
-	// answer is still cached, but is marked as partial, so that it serves only during an outage.
+	// answer is still cached. It is then marked as partial, and serves only during an outage.
 	a.partial = a.partial || all != a.countSum
 	if own == a.Own && !a.past {
 		l.cachePassport(a.ID)

@@ -14,12 +14,12 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// This file checks that a log is append-only. It compares each checkpoint (the signed size and root hash of the log) with the
-// largest one seen so far and with those of the witnesses, and stores the evidence if a log has forked.
+// This file checks that a log is append-only. A checkpoint is the signed size and root hash of the log. Each checkpoint is
+// compared with the largest one seen so far, and with the witnesses' checkpoints. If a log has forked, the evidence is stored.
 //
-// A checkpoint arrives together with a seal (proof.Sealed): the log's last leaf, which states the time and the timeline number.
-// That number rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its origin.
-// Tiles are blocks of a log's Merkle tree, from which consistency proofs are computed.
+// A checkpoint arrives together with a seal (proof.Sealed). The seal is the log's last leaf, and states the time and the timeline
+// number. That number rises when a registry is restored from a backup; the registry then starts a new log. A log's name is its
+// origin. Tiles are blocks of a log's Merkle tree, from which consistency proofs are computed.
 
 // largestCheckpoint is the stored form of the largest verified checkpoint of a log.
 type largestCheckpoint struct {
@@ -27,8 +27,8 @@ type largestCheckpoint struct {
 	Trust  proof.Bytes32 `json:"trust"` // hash of the trust file with which the witnesses were queried
 }
 
-// checkCheckpoint checks that a verified checkpoint is consistent with all earlier ones, and stores it if it is the largest. It
-// returns the origin of the country's previous log, if any.
+// checkCheckpoint checks that a verified checkpoint is consistent with all earlier ones. If the checkpoint is the largest so far,
+// it is stored. checkCheckpoint returns the origin of the country's previous log, if any.
 func (l *lookup) checkCheckpoint(ctx context.Context, s proof.Sealed, c proof.Checkpoint) (restarted string, _ error) {
 	for done := false; !done; { // another call, or another process, may store a checkpoint meanwhile
 		var known largestCheckpoint
@@ -158,8 +158,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 		}
 	}
 
-	// Prefer the comparison's error if it suggests misbehaviour, or if the node lags. A node that is partitioned from
-	// its cluster lacks the newer tiles and cannot prove consistency, which counts as an outage.
+	// Prefer the comparison's error if it suggests misbehaviour, or if the node lags. A node that is partitioned from its cluster
+	// lacks the newer tiles, and cannot prove consistency. That failure counts as an outage.
 	if err != nil && (behind || classify(err).Kind == Unverifiable) {
 		return err
 	}
@@ -223,7 +223,7 @@ func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, sig
 	}
 }
 
-// EvidenceKey returns the key in Evidence under which the proof of a log's misbehaviour is stored. Evidence of a wrong clock has
+// EvidenceKey returns the key for storing the proof of a log's misbehaviour on the Evidence shelf. Evidence of a wrong clock has
 // a separate key, because a wrong clock does not make the log untrusted.
 func EvidenceKey(logOrigin string, claim audit.Claim) Key {
 	if claim == audit.Clock {

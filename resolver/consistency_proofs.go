@@ -21,9 +21,9 @@ const consistencyProofsKept = 64
 
 // proofCache caches recent verification results for a country's log.
 //
-// A consistency proof depends only on hashes, not on its sender or on the trusted keys, so it is never invalidated. The
-// proofs do not say which branch of a forked log is accepted. Only the stored checkpoint decides that, and each fetch
-// reads it.
+// A consistency proof depends only on hashes, not on its sender or on the trusted keys, so it is never invalidated. The cached
+// proofs do not say which branch of a forked log is accepted. Only the stored checkpoint decides that, and each fetch reads the
+// stored checkpoint.
 type proofCache struct {
 	mu                sync.Mutex
 	consistencyProofs []wire.ConsistencyProof // oldest first
@@ -121,8 +121,8 @@ func (l *lookup) compareCheckpoints(ctx context.Context, small, large proof.Chec
 // tileWidth is the number of hashes or leaves in a full tile.
 const tileWidth = 256
 
-// withTiles calls the compute function with all the tiles that it needs, which are fetched in one round trip. To learn which
-// tiles those are, it first runs the function on blank tiles.
+// withTiles fetches the tiles that the function "compute" needs, in one round trip, and then passes them to that function. To
+// learn which tiles are needed, withTiles first runs "compute" on blank tiles.
 func withTiles[T any](ctx context.Context, l *lookup, of proof.Checkpoint, compute func(merkle.Tiles) (T, error)) (none T, _ error) {
 	tiles, err := l.node.FetchTiles(ctx, of, func(blank merkle.Tiles) { _, _ = compute(blank) })
 	if err != nil {

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A checkpoint is the signed state of a registry's log. If one contradicts a checkpoint seen before, the resolver stores both as
-// evidence, and distrusts the log. The fixture's Fork method copies the registry, and Seal signs a checkpoint.
+// A checkpoint is the signed state of a registry's log. If a new checkpoint contradicts an earlier one, the resolver stores both
+// as evidence, and distrusts the log. The fixture's Fork method copies the registry, and Seal signs a checkpoint.
 func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		grow  int         // entries added to the forked branch; the honest branch gets 300

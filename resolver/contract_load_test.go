@@ -14,8 +14,8 @@ import (
 // These scenarios check the availability contract's guarantees about load: a resolver never amplifies load, and does not block
 // its callers during an outage.
 
-// startCounted is like startWarm, for a scenario that compares the numbers of requests and lookups. It disables log polling and
-// the second country, and resets the traffic counters.
+// startCounted is like startWarm, but suits a scenario that compares the number of requests with the number of lookups. It
+// disables log polling and the second country, and resets the traffic counters.
 func (r *run) startCounted() {
 	r.follow = false
 	r.foreignProvider = false
@@ -41,8 +41,8 @@ func TestLookupsRecoverAfterOneNodePauses(t *testing.T) {
 	})
 }
 
-// One node gets all lookups, and the log grows during each lookup, so lookups need tiles for consistency proofs. These tile
-// requests must leave the node enough capacity to clear its backlog.
+// One node gets all lookups. The log grows during each lookup, so the lookups must fetch tiles to prove consistency. Despite
+// these extra requests, the node must be able to clear its backlog.
 func TestLookupsRecoverAfterAllNodesPause(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
@@ -161,8 +161,8 @@ func busySlowRegistry(r *run) {
 	}
 }
 
-// A period of slow responses uses up the retry budget, which limits attempts at other nodes. Too few lookups follow to refill the
-// budget. The resolver must still fail over when a node hangs.
+// The retry budget limits attempts at other nodes. A period of slow responses uses up that budget, and the later lookups are too
+// few to refill it. The resolver must still fail over when a node hangs.
 func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
@@ -298,9 +298,8 @@ func longRetryAfter(r *run) {
 	r.refuseBriefly(pick(r.random, 15, 45, 600, 86400))
 }
 
-// The resolver must recover soon after the 429 responses stop, even if their Retry-After was long. It cannot rely on a caller's
-// deadline to end the wait: a server runs the circuit breaker's probe in the background, and the library's caller sets no
-// deadline.
+// The resolver must recover soon after the 429 responses stop, even if their Retry-After was long. No caller's deadline ends the
+// wait here. In a server, the circuit breaker's probe runs in the background. With the library, the caller sets no deadline.
 func TestLookupsRecoverSoonAfterRateLimitingEnds(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()

@@ -191,7 +191,7 @@ func (r *run) wantRecovery(end time.Time) {
 }
 
 // listThroughOutage resolves a long list while country xz has a brief outage. The list also has passports from country xa, which
-// never recovers. If the provider is in xa, the brief outage hits xa instead.
+// never recovers. The exception is a run whose provider is in xa: there, the brief outage hits xa instead of xz.
 func listThroughOutage(r *run) {
 	const retry = 30 * time.Second
 	r.frontEnd = httpServer
@@ -295,8 +295,8 @@ func unreachableCountry(r *run) {
 	}
 }
 
-// permanentFault gives one node a fault that never ends, while two nodes stay healthy. Temporary faults alone could hide a
-// resolver that is stuck on the faulty node.
+// permanentFault gives one node a fault that never ends, while two nodes stay healthy. With only temporary faults, a resolver
+// could stay stuck on the faulty node and still pass.
 func permanentFault(r *run) {
 	kind := pick(r.random, faultKinds...)
 	// A resolver does not reconnect to evade a rate limit. Choose a topology in which it can reach the healthy nodes anyway.

@@ -25,9 +25,9 @@ import (
 var errDamaged = cause.FileDamaged.Errorf("the file is damaged: move it away to continue; " +
 	"the resolver then forgets the proofs that it held, and cannot detect a rollback of those records")
 
-// checksumMember starts the last JSON field of a value in Logs. Without a checksum, a flipped digit in a stored
-// checkpoint would be blamed on the registry. The field is optional, because earlier releases neither write nor read
-// it.
+// checksumMember is the start of the checksum field, which is the last JSON field of a value in Logs. Without a checksum, a
+// flipped digit in a stored checkpoint would be blamed on the registry. The field is optional, because earlier releases neither
+// write nor read it.
 const checksumMember = `,"crc32":"`
 
 // withChecksum adds the checksum field to a non-empty JSON object.
@@ -55,8 +55,8 @@ func decodeStored(raw []byte, v any) error {
 
 // Check verifies that the resolver can read the values that every lookup needs: checkpoints, evidence of forks, and the proved
 // entry counts of each country's policy and of the root zone. It returns an *Error of kind CacheFailed that names the first
-// damaged or unreadable value. It reads about five small files per country, and changes nothing. A server calls it for its
-// readiness check.
+// damaged or unreadable value. Check reads about five small files per country, and changes nothing. A server calls it to decide
+// whether the server is ready.
 func (d Dir) Check() error {
 	s := countryStore{of: &store{cache: d}}
 	err := d.each(Evidence, func(k Key) error {
@@ -69,8 +69,8 @@ func (d Dir) Check() error {
 	return d.each(Logs, s.checkLog)
 }
 
-// checkLog validates a value in Logs, which has one of three types. For a rollback.CurrentLog, it also validates the country's
-// stored entry counts for the root zone and the policy.
+// checkLog validates a value in Logs. Such a value has one of three types. For a rollback.CurrentLog, checkLog also validates the
+// country's stored entry counts for the root zone and the policy.
 func (s countryStore) checkLog(k Key) error {
 	var value struct {
 		largestCheckpoint

@@ -27,8 +27,8 @@ type logPosition struct {
 	Content follow.LogFingerprint
 }
 
-// logIdentity is a hash of a log's origin, and of the keys and root zone that verify the log. If it changes, any answer may have
-// changed.
+// logIdentity is a hash of a log's origin, and of the keys and root zone that verify the log. If the hash changes, any answer may
+// have changed.
 type logIdentity [8]byte
 
 // identityOf returns the logIdentity of a log. It ignores the trust file's comments and addresses, which may differ between the

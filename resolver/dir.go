@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// Dir is a Cache in a directory, which is created on first use. Each value is a file that only its owner can read. Several
-// processes may share the directory. Expired answers are deleted when new ones are written.
+// Dir is a Cache in a directory. The directory is created on first use. Each value is a file that only its owner can read.
+// Several processes may share the directory. Expired answers are deleted when new ones are written.
 type Dir string
 
 // Path returns the file of a value.

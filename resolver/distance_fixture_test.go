@@ -88,8 +88,8 @@ func (d *distant) publish() rogue.Snapshot {
 	return v
 }
 
-// withConsistencyProof serves v like a node of this release, which adds a consistency proof header. Without this wrapper, v
-// behaves like a node of an earlier release.
+// withConsistencyProof serves v like a node of this release: it adds the header with the consistency proof. Without this wrapper,
+// v behaves like a node of an earlier release.
 func withConsistencyProof(v rogue.Snapshot) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if known, _ := strconv.ParseInt(r.Header.Get(wire.HeaderKnownSize), 10, 64); known > 0 && known < v.Size {

@@ -53,12 +53,12 @@ type Error struct {
 	Country registry.Country
 
 	// UnknownLog is set for Unreachable if the registry seems to have been restored, and the trust file lacks its new log.
-	// Waiting does not help then.
+	// Retrying then fails until the trust file is updated.
 	UnknownLog bool
 
-	// Lost is set for Unverifiable if the proof is valid, but a restore of the registry has lost a change that was
-	// proved before. The record is rejected until that change is signed again: by the record's owner, or by the
-	// registry's operator if it was a status change.
+	// Lost is set for Unverifiable if the proof is valid, but a restore of the registry has lost a change that was proved before.
+	// The record is rejected until that change is signed again. The registry's operator must sign a lost status, and the record's
+	// owner any other change.
 	Lost bool
 
 	// RequestID is the ID under which the node logged the failed request, if its response had a valid ID. Detail does

@@ -32,8 +32,8 @@ func isFatal(e *Error) bool {
 	return logMisbehaved || severity[e.Kind] == 0
 }
 
-// summarizeFailures adds the node's URL to each failure. It returns the Unverifiable failures in the order in which the nodes
-// were asked, and the most severe failure.
+// summarizeFailures adds the node's URL to each failure. The result "refused" lists the Unverifiable failures, in the order in
+// which the nodes were asked. The result "worst" is the most severe failure of any kind.
 func summarizeFailures(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
 	for offset := range nodes {
 		i := (first + offset) % len(nodes)
@@ -59,8 +59,8 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 	return refused, worst
 }
 
-// breakerFailure converts the result of a fetch for the circuit breaker. e is nil on success. A country that is rate-limiting
-// this resolver is not reported as down, because pausing the fetches would leave the resolver's quota unused.
+// breakerFailure converts the result of a fetch into the form that the circuit breaker takes. e is nil on success. A country that
+// is rate-limiting this resolver is not reported as down, because pausing the fetches would leave the resolver's quota unused.
 func breakerFailure(e *Error, began time.Time, throttled bool) (failure transport.Failure) {
 	if e == nil {
 		return failure

@@ -42,8 +42,8 @@ func (f inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // withServerOptions runs a test on synctest's clock, with backoff and stale answers enabled as in a server. Country xz is served
-// by *node, and is down if *node is nil. Country xa hangs. The "requests" counter covers both countries. It omits the hedged
-// requests to xa, because their number depends on the order of timers that fire at the same instant.
+// by *node, and is down if *node is nil. Country xa hangs. The "requests" counter covers both countries. The counter omits the
+// hedged requests to xa, because their number depends on the order of timers that fire at the same instant.
 func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, requests *atomic.Int64)) {
 	t.Parallel()
 
@@ -110,7 +110,7 @@ func TestConcurrentCallersShareOneFetch(t *testing.T) {
 }
 
 // A fetch can end long after it has verified its answer, for example when it waits for a hedged attempt at another node. A caller
-// that joins the fetch during that wait must not get an older record than an earlier call returned.
+// that joins the fetch during that wait must get a record that is at least as new as any that an earlier call returned.
 func TestSharedFetchNeverReturnsOlderRecord(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
 		var delayed atomic.Bool

@@ -18,9 +18,9 @@ import (
 // A source registry is one that the passport has moved out of. The source closes the passport's history, and responds with the
 // status Moved and a pointer (To) to the next country. It eventually purges the history, and keeps only the pointer.
 //
-// An answer's Openings field holds the number (Count) and hash of the passport's log entries per country. It covers the answer's
-// own country and every country that the passport has left. For a country that the passport has left, the values date from the
-// move. Comparing Openings shows whether two countries' answers are consistent.
+// An answer's Openings field holds, for each country, the number (Count) and the hash of the passport's log entries. The field
+// covers the answer's own country and every country that the passport has left. For a country that the passport has left, the
+// values date from the move. Comparing Openings shows whether two countries' answers are consistent.
 
 // Query holds the options of one Find call. Resolve uses the zero Query.
 type Query struct {
@@ -30,13 +30,13 @@ type Query struct {
 	Time    registry.Millis
 
 	// Fresh bypasses the cache. During an outage the call fails, but the cached answer is kept. Concurrent calls for one record
-	// share a fetch only if they all began before the fetch started. Only the first of those calls invokes Miss. Outside a Batch,
-	// a proof of absence is accepted only from a node that has caught up with its cluster.
+	// share a fetch only if every call began before the fetch did. Only the first of those calls invokes Miss. Outside a Batch, a
+	// proof of absence is accepted only from a node that has caught up with its cluster.
 	Fresh bool
 
 	// Linearizable implies Fresh, and also makes the result include every write that the registries had acknowledged before the
-	// call. A node waits until the writes that the result depends on are published, which takes up to a second after such a
-	// write. If they are not published in time, the error's kind is Stale.
+	// call. The node first waits until the writes that affect the result are published. Publishing a write takes up to a second.
+	// If the writes are not published in time, the error's kind is Stale.
 	Linearizable bool
 
 	// Late is an optional callback for Linearizable lookups. If it is set and writes are not published in time, the lookup falls
@@ -48,12 +48,13 @@ type Query struct {
 	// passport's pointers to vaults) at these providers then have no endpoints.
 	RecordOnly bool
 
-	// Hint is the country in which the caller expects the passport. It is used only if a country on the passport's route has left
-	// the federation; the hinted country is then queried first. A wrong hint does not change the result.
+	// Hint is the country in which the caller expects the passport. Hint matters only if the passport has passed through a
+	// country that has since left the federation. The hinted country is then queried first. A wrong hint does not change the
+	// result.
 	Hint registry.Country
 
 	// Miss lets a server rate-limit its clients. It is called on a cache miss, before a registry is queried. If it returns an
-	// error, Find returns that error unchanged. It may be nil.
+	// error, Find returns that error unchanged. Miss may be nil.
 	Miss func(registry.Country) error
 
 	// Stamp receives the result's dependencies, like an ETag. Pass it to Resolver.Current to check whether the result
@@ -63,15 +64,15 @@ type Query struct {
 	// Batch is the batch that contains the identifier: see Resolver.NewBatch. It may be nil.
 	Batch *Batch
 
-	// Silence is an idle timeout. The call gives up, as if its context had ended, when the country's nodes have sent
-	// nothing for this long. It suits the lookups of a Batch, which queue behind each other on a slow link. While the
-	// circuit breaker's probe runs, the idle time counts from the start of the probe. If Silence is 0, only the context
-	// and the Options limit the wait.
+	// Silence is an idle timeout. The call gives up, as if its context had ended, when the country's nodes have sent nothing for
+	// this long. An idle timeout suits a Batch, because its lookups queue behind each other on a slow link. While the circuit
+	// breaker's probe runs, the idle time counts from the start of the probe. If Silence is 0, only the context and the Options
+	// limit the wait.
 	Silence time.Duration
 
-	// Since is a value that Resolver.Mark returned for the record, possibly in another resolver. If a restore has lost
-	// a change that the mark covers, the record is rejected as if this resolver had proved that change. Since implies
-	// Fresh. It may be nil.
+	// Since is a value that Resolver.Mark returned for the record, possibly in another resolver. This resolver treats the changes
+	// that the mark covers as already proved. If a restore has lost one of them, the record is rejected. Since may be nil.
+	// Setting it implies Fresh.
 	Since []byte
 
 	// After, if not nil, makes Find set Result.Watch. Pass the cursor that Resolver.Changes returned last. A cached answer that
@@ -127,8 +128,8 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 // mismatch wraps an error caused by inconsistent answers from several countries.
 type mismatch struct{ error }
 
-// followMoves follows a record's moves to its current country. It starts at the last proved country, so an outage of
-// an earlier one does not matter. It uses cached answers that are younger than ttl.
+// followMoves follows a record's moves to its current country. It starts at the latest country in which the record was proved to
+// be, so an outage of an earlier country does not matter. It uses cached answers that are younger than ttl.
 func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl time.Duration) (*answer, error) {
 	known, err := r.home(id, q.Stamp)
 	if err != nil {
@@ -200,8 +201,8 @@ func (r *Resolver) saveHome(id registry.ID, country registry.Country) error {
 // node.
 func (a *answer) purged() bool { return a.Head == "" }
 
-// deadEndError returns the error for a source registry that has purged the passport and points to a country that does
-// not have it. A registry purges only after the passport has arrived, so the pointer is false. deadEndError evicts the
+// deadEndError returns the error for a dead end: a source registry has purged the passport, and points to a country that does not
+// have the passport. A registry purges only after the passport has arrived, so the pointer is false. deadEndError evicts the
 // purged answers, so that the next attempt queries other nodes.
 func (r *Resolver) deadEndError(sources []*answer) error {
 	for _, source := range sources {

@@ -23,8 +23,8 @@ const (
 	backfillTimeout = 2 * pollEvery
 	backfillPause   = time.Minute // backoff after a failed backfill
 
-	// nextNodeEvery is how often the follower switches nodes. The daily refetches of an answer should not all go to one node,
-	// because a node can hide a public strand without any trace in the log.
+	// nextNodeEvery is how often the follower switches nodes. A cached answer is refetched once a day. Those fetches should not
+	// all go to one node, because a node can hide a public strand without any trace in the log.
 	nextNodeEvery = time.Hour
 )
 
@@ -204,8 +204,8 @@ func (w *follower) want(position int64) {
 	}
 }
 
-// backfill reads one batch of the leaves before the table's start, if a lookup or a cursor has requested them. This makes
-// answers on disk usable again soon after a restart. A resolver without such answers reads no old leaves.
+// backfill reads one batch of the leaves that precede the table's start, if a lookup or a cursor needs them. After a restart,
+// these leaves show whether the answers cached on disk are still usable. A resolver without such answers reads no old leaves.
 func (w *follower) backfill(ctx context.Context) *Error {
 	state := w.state.Load()
 	wanted := w.wanted.Load()

@@ -2,8 +2,8 @@ package resolver
 
 import "time"
 
-// stepSize is the number of leaves that a follower reads in one round trip. It adapts to the speed of the network link: a step
-// that times out delivers nothing, so repeating it unchanged would stall the follower forever.
+// stepSize is the number of leaves that a follower reads in one round trip. The size adapts to the speed of the network link. A
+// step that times out delivers nothing, so retrying with the same size would stall the follower forever.
 type stepSize int64
 
 const (

@@ -38,7 +38,7 @@ func (f *followers) nextState() <-chan struct{} { return *f.published.Load() }
 func (f *followers) announce() { close(*f.published.Swap(new(make(chan struct{})))) }
 
 // FollowLag returns, for each followed country, how long ago its log was last read to the end. That is usually less than three
-// seconds. If the lag exceeds Options.Refresh, the country's answers expire as if it were not followed.
+// seconds. If the lag exceeds Options.Refresh, the country's answers expire as if the country were not followed.
 func (r *Resolver) FollowLag() map[registry.Country]time.Duration {
 	lags := map[registry.Country]time.Duration{}
 	for country, w := range r.fetcher.followers.all() {

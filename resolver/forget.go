@@ -8,13 +8,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Forget makes the next Resolve of id query the registry. It drops the record's history, its cached answer or
-// absence, and any cached failure. A fetch that began before the call is neither cached nor shared with later callers.
+// Forget makes the next Resolve of id query the registry. It drops the record's history, the cached answer or proof of absence,
+// and any cached failure. A fetch that began before the call is neither cached nor shared with later callers.
 //
-// Forget keeps the data that detects a rollback or fork of the log: proved entry counts, checkpoints and evidence. It
-// also keeps the passport's current country, and the backoff of an unreachable country (Options.Backoff). Until the
-// next successful fetch, the record has no stale fallback (Options.MaxStale). Other processes on the same Cache may
-// store an answer at any time.
+// Forget keeps the data that detects a rollback or fork of the log: proved entry counts, checkpoints and evidence. It also keeps
+// the passport's current country, and the backoff of an unreachable country (Options.Backoff). Until the next successful fetch,
+// the record has no stale fallback (Options.MaxStale). If other processes use the same Cache, they may still store an answer at
+// any time.
 //
 // The error is an *Error of kind Invalid or CacheFailed.
 func (r *Resolver) Forget(id registry.ID) error {
@@ -29,7 +29,7 @@ func (r *Resolver) Forget(id registry.ID) error {
 	return cmp.Or(evictErr, err)
 }
 
-// generations counts the calls of Forget per identifier, so that a fetch can detect a Forget that happened while it ran.
+// generations counts the calls of Forget per identifier, so that a fetch can tell whether Forget was called during the fetch.
 // Identifiers are hashed to slots. A collision only causes an extra fetch.
 type generations struct {
 	seed  maphash.Seed

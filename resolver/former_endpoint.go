@@ -16,9 +16,9 @@ type FormerEndpoint struct {
 
 // formerEndpoint derives Result.FormerEndpoint from a history. It ignores undone operations.
 //
-// It also ignores an endpoint whose replacement uses a different protocol. The old endpoint may be a third party's WebDAV server,
-// which the provider has since moved behind a gate. That server could replay any assertion that it receives, so clients must not
-// send it one.
+// It also ignores an endpoint that was replaced by one with a different protocol. The old endpoint may be a third party's WebDAV
+// server, and the provider may since have put a gate in front of it. Clients must not send assertions to the old server, because
+// that server could replay them.
 func formerEndpoint(operations []registry.Accepted) (former FormerEndpoint) {
 	var first registry.Endpoint
 	for _, o := range operations {

@@ -64,8 +64,8 @@ func TestInactiveOrganisationIsNotServedBeyondMaxAge(t *testing.T) {
 	}
 }
 
-// After one restore, a cached answer is served only as stale. After a second, it is not served at all. The trust file names all
-// logs from the start, so that it never changes.
+// After one restore, a cached answer is served only as stale. After a second restore, the answer is not served at all. The trust
+// file names all logs from the start, so that the file never has to change.
 func TestCachedAnswerIsNotServedAfterTwoRestores(t *testing.T) {
 	f := newStaleFixture(t)
 	first := f.RestoreFromBackup(f.Registry)

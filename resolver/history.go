@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// History returns the verified history of a result's record. The history may be newer than the result; Subject.History returns
-// nil if the passport has since been erased. Operations older than the current record may lack their signed text: use Bundle to
-// get it.
+// History returns the verified history of a result's record. The history may be newer than the result. If the passport has since
+// been erased, Subject.History returns nil. Operations older than the current record may lack their signed text: use Bundle to
+// get that text.
 //
 // History fetches only the entries that the resolver does not have in memory. It ignores every field of q except Miss. The error
 // is an *Error, or the error that Miss returned.

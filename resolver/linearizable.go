@@ -32,9 +32,9 @@ func (r Registry) timeout(o *Options) time.Duration {
 	return o.Timeout
 }
 
-// fetchLinearizable fetches a record for Query.Linearizable. A node that times out waiting for publication looks like a node that
-// is down. To distinguish the two cases, a timeout is followed by an ordinary fetch. If that fetch succeeds, its answer is
-// flagged as late.
+// fetchLinearizable fetches a record for Query.Linearizable. If a request times out, the node may be down, or may just be waiting
+// for publication. To distinguish the two cases, a timeout is followed by an ordinary fetch. If that fetch succeeds, its answer
+// is flagged as late.
 func (f *fetcher) fetchLinearizable(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	saveAnswer answerSaver) (*answer, *Error) {
 	waiting := f.countries.of(country).waiting

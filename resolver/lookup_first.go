@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file speeds up the first contact with a country: it starts several requests early, so that they run in parallel. That
-// changes neither what is verified nor the order of the checks: see "The first contact" in DESIGN.md.
+// This file speeds up the first contact with a country: it starts several requests early, so that they run in parallel. The same
+// checks still run, in the same order: see "The first contact" in DESIGN.md.
 
 // askWitnessesEarly starts querying the country's witnesses in parallel with the request to its node, if no checkpoint is stored
 // for the country yet.
@@ -31,8 +31,8 @@ func (l *lookup) askWitnessesEarly() {
 	}
 }
 
-// askProvidersEarly starts fetching the first few providers that the unverified bundle b names. It does so only on first contact,
-// when verifying b has to wait for tiles.
+// askProvidersEarly starts fetching the first few providers that the unverified bundle b names. It does so only at the first
+// contact with a country, because verifying b must then wait for tiles.
 func (l *lookup) askProvidersEarly(b *proof.Bundle) {
 	if l.earlyProviders == nil || l.proved.contacted.Load() {
 		return

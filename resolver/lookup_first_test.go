@@ -193,8 +193,8 @@ func TestProviderIsNotCachedUntilRootZoneIsVerified(t *testing.T) {
 	})
 }
 
-// showFork makes the node serve a fork. It returns the last common view, and the public branch. The argument says how many more
-// leaves the public branch has than the node's branch.
+// showFork makes the node serve a fork. It returns two snapshots: the log just before the fork, and the public branch. The public
+// branch is longer than the node's branch by "more" leaves.
 func (d *distant) showFork(more int) (common, public rogue.Snapshot) {
 	common = d.Seal()
 	other := d.Fork()

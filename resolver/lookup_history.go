@@ -38,7 +38,8 @@ func (l *lookup) proveRest(ctx context.Context, id registry.ID, version registry
 	}
 
 	// Request the last cached entry again, because a node omits the policy from a bundle that has no entries. The policy is
-	// needed even if the record is unchanged: a longer recovery window also applies to earlier operations.
+	// needed even if the record is unchanged. A new policy may have lengthened the recovery window, and the longer window also
+	// applies to earlier operations.
 	known := l.history(merkle.RecordKey(string(id)))
 	q := proof.Query{From: known.BeforeLast(), PolicyFrom: l.history(policy).From(), Version: version}
 

@@ -17,8 +17,8 @@ import (
 
 // Subjects stores the map entry (merkle.Opening) and the SubjectState of each subject.
 type Subjects interface {
-	// Edit returns pointers through which the caller can modify a subject's opening and state, valid until the next call. Both
-	// values are zero for a new subject.
+	// Edit returns pointers through which the caller can modify a subject's opening and state. The pointers are valid until the
+	// next call. For a new subject, the opening and the state are zero.
 	Edit(merkle.Key) (*merkle.Opening, *SubjectState)
 }
 
@@ -61,8 +61,8 @@ func NewChecker(origin string, resumeAt Position) Checker {
 // Position returns the position after the last leaf.
 func (c *Checker) Position() Position { return c.at }
 
-// Learn supplies the contents of the log's policies. They need not be trusted: a policy takes effect only at the leaf that
-// commits to it. Without any policy, c enforces the shortest recovery window that a policy may set.
+// Learn gives c the contents of the log's policies. The policies may come from an untrusted source, because each takes effect
+// only at the leaf that commits to it. Without any policy, c enforces the shortest recovery window that a policy may set.
 func (c *Checker) Learn(policies []proof.Entry) {
 	c.offered = map[[32]byte]proof.Entry{}
 	for _, e := range policies {
@@ -91,8 +91,8 @@ func (c *Checker) addPolicy(l merkle.Leaf) {
 	c.learn(len(c.at.Policies) - 1)
 }
 
-// Policies returns the policies that must be passed to another Checker's Learn, so that it reaches the same results as c. The
-// result "complete" is false if c does not know the log's newest policy.
+// Policies returns the policies that another Checker needs in order to reach the same results as c. Pass them to that Checker's
+// Learn method. The result "complete" is false if c does not know the log's newest policy.
 func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 	return c.policy, c.learned == len(c.at.Policies)
 }

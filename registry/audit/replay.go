@@ -24,8 +24,8 @@ func NewReplay(origin string) *Replay {
 // Subjects returns the number of subjects in the map.
 func (r *Replay) Subjects() int { return r.subjects.Len() }
 
-// Learn supplies the contents of the log's policies. They need not be trusted: a policy takes effect only at the leaf that
-// commits to it. Without any policy, r enforces the shortest recovery window that a policy may set.
+// Learn gives r the contents of the log's policies. The policies may come from an untrusted source, because each takes effect
+// only at the leaf that commits to it. Without any policy, r enforces the shortest recovery window that a policy may set.
 func (r *Replay) Learn(policies []proof.Entry) { r.rules.Learn(policies) }
 
 // Add checks the next leaves. Any error other than ErrUnknownType describes the rule that the log has broken.

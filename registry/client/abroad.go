@@ -14,8 +14,8 @@ import (
 // maxEndpoints limits how many nodes of another country the client tries.
 const maxEndpoints = 16
 
-// Follow returns a client for the country that a Misdirected error refers to. It returns nil for any other error, if
-// Options.Abroad is not set, or if the error has no usable endpoints.
+// Follow returns a client for the country that a Misdirected error refers to. It returns nil if the error has another kind, if
+// the error lists no usable endpoints, or if Options.Abroad is not set.
 func (c *Client) Follow(misdirectedErr error) *Client {
 	e, ok := errors.AsType[*registry.Error](misdirectedErr)
 	if !ok || e.Kind != registry.Misdirected {

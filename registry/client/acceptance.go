@@ -15,7 +15,8 @@ import (
 // This file sends a provider's acceptances and withdrawals to the registries of other countries.
 //
 // Such a registry needs the provider's bundle, which contains the provider's whole history. The registry's leader caches a bundle
-// for some minutes. So an AcceptanceSender first sends each statement alone, and attaches the bundle only after a 404.
+// for some minutes, so most statements need none. An AcceptanceSender first sends each statement alone, and attaches the bundle
+// only after a 404.
 
 // bundleLife is how long a fetched bundle is reused. A registry accepts a bundle that is up to proof.MaxAge old.
 const bundleLife = 30 * time.Second

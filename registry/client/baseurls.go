@@ -87,9 +87,9 @@ func isNodeFailure(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, ErrNoRegistry)
 }
 
-// next switches to the next node after a response has failed midway, such as a broken stream. It reports whether to retry at
-// once, which is true until every node has failed in this way. If concurrent calls fail on the same node, they all switch to the
-// same next node.
+// next switches to the next node after a response has failed midway, for example when a stream breaks. It reports whether the
+// caller should retry at once. The result is true until every node has failed midway. If concurrent calls fail on the same node,
+// they all switch to the same next node.
 func (t *failover) next(err error) (again bool) {
 	if !t.served || !isNodeFailure(err) {
 		return false

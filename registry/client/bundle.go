@@ -13,10 +13,11 @@ import (
 )
 
 // Bundle fetches all pages of a record's inclusion or absence proof, and joins them. If waitUntilPublished is true, the node
-// first waits until everything in the proof is published, including this client's writes. rawPages holds the pages, one per line,
-// for proof.ParsePages. The bundle proves nothing until proof.Verify accepts it.
+// first waits until everything in the proof is published, including this client's writes. rawPages holds one page per line, which
+// is the format that proof.ParsePages reads. The bundle proves nothing until proof.Verify accepts it.
 //
-// The error's kind is Misdirected, NotFound for an unknown version, or one of those common to all reads (see Record).
+// The error's kind is NotFound if the version is unknown. It can also be Misdirected, or one of the kinds common to all reads
+// (see Record).
 func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query,
 	waitUntilPublished bool) (joined *proof.Bundle, rawPages []byte, err error) {
 	long := c.options.Long
@@ -74,9 +75,10 @@ func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registr
 	return proof.Join(joined, page)
 }
 
-// Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. policyBundle omits the policy's
-// first knownPolicies entries. Use policyBundle.WithPart to build the bundle of ids[i] from recordParts[i]. Nothing is verified,
-// and there may be fewer parts than ids. If a part is missing, or belongs to another record, call Bundle.
+// Bundles fetches the proofs of up to wire.MaxBundles records in one request. All the proofs use the same seal. policyBundle
+// omits the first knownPolicies entries of the policy's history. Use policyBundle.WithPart to build the bundle of ids[i] from
+// recordParts[i]. Nothing is verified, and there may be fewer parts than ids. If a record's part is missing, or describes another
+// record, call Bundle for that ID.
 //
 // The errors are those common to all reads (see Record).
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID,
@@ -143,7 +145,7 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 
 // SubjectBundle fetches the proof of any subject's entry in the map. For the policy's subject, the bundle includes the policy's
 // history. If waitUntilPublished is true, the node first waits until all its log entries are published, not only this subject's.
-// It returns the same errors as Bundle.
+// SubjectBundle returns the same errors as Bundle.
 func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, waitUntilPublished bool) (*proof.Bundle, error) {
 	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, waitUntilPublished)
 	a, err := c.fetch(ctx, c.read(path).expecting(formBundle, proof.MaxBundle))

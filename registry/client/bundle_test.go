@@ -43,8 +43,8 @@ func logOf(size int64, timeline uint64) (proof.Checkpoint, map[string][]byte) {
 	return proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log.Root()}, tiles
 }
 
-// CheckConsistency accepts an older checkpoint only if the server's tiles prove it to be a prefix of the newer log. The newer log
-// has 700 leaves of timeline 1, so a checkpoint of timeline 2 is a fork.
+// CheckConsistency accepts an older checkpoint only if the server's tiles prove that the older log is a prefix of the newer log.
+// The newer log has 700 leaves of timeline 1, so a checkpoint of timeline 2 is a fork.
 func TestOlderCheckpointMustBePrefixOfNewerLog(t *testing.T) {
 	t.Parallel()
 	newer, tiles := logOf(700, 1)

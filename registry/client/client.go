@@ -16,8 +16,8 @@ import (
 // Options are the settings of a Client. The zero value of each field means its default.
 type Options struct {
 	// Transport makes the requests. Default: the result of NewTransport. If the registry's certificate is not from a public CA,
-	// set RootCAs in the transport's TLSClientConfig. Only the default transport fails over to a DNS name's other addresses after
-	// a 503, so with your own transport, list the nodes in the base URL.
+	// set RootCAs in the transport's TLSClientConfig. After a 503, the default transport tries the other addresses of the same
+	// DNS name. Your own transport will not do that, so list each node in the base URL.
 	Transport http.RoundTripper
 
 	// Abroad is the transport for following a registry's referrals to other countries. If it is set, Record, Resolve and
@@ -30,16 +30,17 @@ type Options struct {
 	Timeout time.Duration
 
 	// Retry is how long a call is retried while the registry is unavailable or a quota is exhausted. The backoff grows, and
-	// respects Retry-After. Retrying is safe: operations and statements are idempotent. Default 0: each node is tried only once,
-	// except while another node is stalled. If all nodes fail, the call returns the error of the last node that responded.
+	// respects Retry-After. Retrying is safe: operations and statements are idempotent. Default 0: each node is tried once, and
+	// is tried again only while another node is stalled. If all nodes fail, the call returns the error of the last node that
+	// responded.
 	Retry time.Duration
 
 	// Consistency is the read consistency level. Default: the registry's default, bounded.
 	Consistency wire.Consistency
 
-	// Long, if not nil, is called when a bundle's pages exceed proof.MaxBundle in total. Long returns a function, which is called
-	// when the fetch ends. A caller can use the pair to bound the memory of concurrent fetches. An error from Long aborts the
-	// fetch.
+	// Long, if not nil, is called when a bundle's pages exceed proof.MaxBundle in total. The client calls the returned "done"
+	// function when the fetch ends. A caller can use Long and "done" to limit the memory of concurrent fetches. An error from
+	// Long aborts the fetch.
 	Long func(context.Context) (done func(), err error)
 
 	// DescriptionAge is how long the client caches the registry's description. Client.Registry and other calls that need the

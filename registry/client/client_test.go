@@ -191,8 +191,8 @@ func TestRefusedConnectionIsUnavailable(t *testing.T) {
 	}
 }
 
-// Every response carries the index 42. Once the client has written, it sends that index as min_index, so that it reads its own
-// write from any node. It ignores the index in the response to a read.
+// Every response carries the index 42. After a write, the client sends that index as min_index, so that any node returns the
+// written data. The client ignores the index that comes with the response to a read.
 func TestReadsWaitForOwnWrites(t *testing.T) {
 	t.Parallel()
 	operations := [][]byte{[]byte("op~")}

@@ -27,18 +27,19 @@ type Follow struct {
 	// last event that is still in the log, and "why" describes what happened. The caller must discard the later events. Their
 	// replacements are delivered next.
 	//
-	// If Parted is nil, Client.Events instead returns the "why" error, whose kind is Conflict. Client.Events also fails if none
-	// of the events read are still in the log. In that case Follow.After may be another registry's Cursor, and a wrong URL must
-	// not make a caller discard everything.
+	// If Parted is nil, Client.Events instead returns the "why" error, whose kind is Conflict. Client.Events also fails if the
+	// log contains none of the events that the caller has read. In that case the client may have the URL of the wrong registry,
+	// and such a mistake must not make the caller discard everything.
 	Parted func(last wire.Cursor, why error)
 }
 
-// Events passes every change in the log after Follow.After to onEvent, in order, including the seals if Follow.Seals is set. No
-// change is skipped: positions have gaps only where there are seals. No change is delivered twice, unless the registry's log has
-// diverged (Follow.Parted). A broken stream is resumed where it stopped.
+// Events calls onEvent, in order, for every change that follows Follow.After in the log. If Follow.Seals is set, it also delivers
+// the seals. No change is skipped: positions have gaps only where there are seals. No change is delivered twice, unless the
+// registry's log has diverged (Follow.Parted). A broken stream is resumed where it stopped.
 //
 // Events returns when ctx is done, when onEvent returns an error, or at an error that is not retryable. It also returns if no
-// node responds within Options.Retry. The exception is a live stream that has begun, which reconnects indefinitely.
+// node responds within Options.Retry. That time limit does not apply once a live stream has begun: Events then reconnects
+// indefinitely.
 //
 // The error's kind is Unverifiable if the positions do not increase.
 func (c *Client) Events(ctx context.Context, options Follow, onEvent func(wire.Event) error) error {

@@ -76,8 +76,8 @@ func TestEventsRetryWhileNodeIsUnavailable(t *testing.T) {
 		for _, live := range []bool{false, true} {
 			var calls atomic.Int32
 			c := clientOf(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-				// Requests 1 and 3 are rejected. Requests 2 and 4 each get one event, at position 2 and 4. The connection of
-				// request 2 then breaks.
+				// Requests 1 and 3 are rejected. Request 2 gets the event at position 2, and then its connection breaks. Request
+				// 4 gets the event at position 4.
 				n := calls.Add(1)
 				if n == 1 || n == 3 {
 					writeProblem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))

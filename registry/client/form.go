@@ -11,8 +11,8 @@ import (
 )
 
 // This file decides whether a response came from the registry. A proxy that cannot reach its node sends its own response: a 404,
-// an HTML page, a redirect or an empty body. Only a response in the registry's own format may be taken to mean success, a missing
-// record or the end of a list.
+// an HTML page, a redirect or an empty body. The client must not mistake such a response for success, a missing record or the end
+// of a list. It therefore relies only on responses in the registry's own format.
 
 // form lists substrings that identify the registry's response to a call. A genuine response contains at least one.
 type form []string
@@ -45,8 +45,8 @@ func (r call) succeeded(res *http.Response) bool {
 	return res.StatusCode/100 == 2 || r.accept == wire.TypeResolution && r.hasAcceptedType(res)
 }
 
-// checkForm returns an error that wraps ErrNoRegistry if a successful response did not come from the registry. For a stream, body
-// is the first line, or empty if there is none.
+// checkForm returns an error that wraps ErrNoRegistry if a successful response did not come from the registry. For a stream, the
+// argument "body" is the first line, or empty if the stream has no lines.
 func (r call) checkForm(res *http.Response, body []byte) error {
 	text := bytes.TrimSpace(body)
 	own := bytes.HasPrefix(text, []byte("{")) && r.form.in(text)

@@ -33,8 +33,8 @@ func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkp
 	return newer.Extends(older, tiles)
 }
 
-// FetchTiles fetches, in one round trip, the tiles of a checkpoint that a Merkle proof needs. To learn which tiles those are, it
-// calls dryRun, which must compute the proof from the blank tiles that it is given. This works because the set of tiles depends
+// FetchTiles fetches the tiles that a Merkle proof needs from a checkpoint's log, in one round trip. To learn which tiles those
+// are, it passes blank tiles to dryRun, and dryRun must compute the proof from them. This works because the set of tiles depends
 // only on tree sizes. FetchTiles returns the same errors as Leaves.
 func (c *Client) FetchTiles(ctx context.Context, checkpoint proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
 	set := new(tileSet)
@@ -68,8 +68,8 @@ func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
 	return s.hashes[slices.Index(s.names, name)], nil
 }
 
-// Tiles returns the hash tiles of a checkpoint's log. The checkpoint need not be published yet. The result fetches each tile on
-// first use, and is not safe for concurrent use.
+// Tiles returns the hash tiles of a checkpoint's log. The checkpoint need not be published yet. The returned merkle.Tiles fetches
+// each tile on first use, and is not safe for concurrent use.
 func (c *Client) Tiles(ctx context.Context, checkpoint proof.Checkpoint) merkle.Tiles {
 	fetched := make(map[merkle.Tile][]byte)
 	return tiles(func(t merkle.Tile) (_ []byte, err error) {

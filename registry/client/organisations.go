@@ -16,8 +16,8 @@ const (
 	maxQuotaWait = 15 * time.Second // for one page
 )
 
-// Organisations fetches one page of the organisations that q selects. A node examines only some thousands of organisations
-// for a page, so the page can be short or empty although more follow. OrganisationPages reads the whole list.
+// Organisations fetches one page of the organisations that q selects. A node examines only a few thousand organisations per page,
+// so a page can be short or empty even if more pages follow. OrganisationPages reads the whole list.
 func (c *Client) Organisations(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
 	var page wire.OrganisationPage
 	_, err := c.do(ctx, c.read(q.Path()).expecting(formOrganisations, maxPage), &page)

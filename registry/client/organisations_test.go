@@ -20,7 +20,7 @@ func writeOrganisations(w http.ResponseWriter, page wire.OrganisationPage) {
 }
 
 // sparseList returns a fake node that holds organisations numbered 1 to 100, with the number in Seq. For each page, the node
-// examines 10 organisations and lists those whose number is in the matches slice. It allows one request a second.
+// examines 10 organisations and lists those whose number is in the slice "matches". The node allows one request a second.
 func sparseList(matches []uint64) http.HandlerFunc {
 	var answered time.Time
 	return func(w http.ResponseWriter, r *http.Request) {

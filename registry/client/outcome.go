@@ -28,8 +28,8 @@ func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(
 	}
 }
 
-// provesNotStored reports whether err proves that the registry rejected a request that was sent. A timeout, a lost connection, a
-// proxy's error page and a 503 without a cause prove nothing.
+// provesNotStored takes the error of a request that was sent, and reports whether the error proves that the registry rejected the
+// request. These failures prove nothing: a timeout, a lost connection, a proxy's error page, and a 503 without a cause.
 func provesNotStored(err error) bool {
 	why := cause.Of(err)
 	_, unanswered := errors.AsType[noAnswer](err)

@@ -11,7 +11,8 @@ import (
 )
 
 // Record fetches a record. A deactivated or erased record is returned as a tombstone, not as an error. The error's kind is
-// NotFound, Misdirected, or one of those common to all reads: Unavailable, Quota, Unverifiable, Internal, or Conflict (see New).
+// NotFound, Misdirected, or one of the kinds common to all reads. The common kinds are Unavailable, Quota, Unverifiable, Internal
+// and Conflict. New explains when a read fails with Conflict.
 func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error) {
 	var r wire.Record
 	if _, err := c.do(ctx, c.read(wire.RecordPath(id)).expecting(formRecord, maxAnswer), &r); err != nil {

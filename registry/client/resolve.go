@@ -24,13 +24,13 @@ import (
 // A resolver may rate-limit individual identifiers with status 429. Resolve retries them after their Retry-After, for up to
 // Options.Retry per request. After that, it delivers the 429 line.
 //
-// Resolve also retries an identifier during an outage: when the resolver cannot reach the identifier's country (status 503), or
-// the country of one of its providers. Each outage of a country is retried for Options.Retry in total, across all calls. The last
-// attempt may be late by up to a quarter of Options.Retry plus 2 s.
+// Resolve also retries an identifier during an outage. An outage means that the resolver cannot reach either the identifier's
+// country (status 503), or the country of one of the record's providers. The retries for one outage last for Options.Retry in
+// total, across all calls. The last attempt may come after that limit, by up to Options.Retry/4 + 2 s.
 //
 // If ctx has a deadline, an outage's retries take at most half of the time that remains when Resolve first sees the outage. They
-// take less if other countries are still down. Resolve then delivers the last result for each affected identifier. If ctx is
-// cancelled, it delivers none of the waiting results.
+// take less if other countries are still down. When the retries end, Resolve delivers the last result for each affected
+// identifier. If ctx is cancelled, Resolve delivers none of the waiting results.
 func (c *Client) Resolve(ctx context.Context, ids []registry.ID, onResult func(wire.ResolveLine) error) error {
 	down := outageDeadlines{}
 	for some := range slices.Chunk(ids, wire.MaxResolve) {
@@ -176,8 +176,8 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	return held
 }
 
-// awaitedProvider returns a provider that is worth waiting for: r lacks the provider's endpoint because of an outage, and the
-// outage may end within the retry time. It returns "" if there is none.
+// awaitedProvider returns a provider that is worth waiting for, or "" if there is none. A provider is worth waiting for if r
+// lacks its endpoint because of an outage, and the outage may end within the retry time.
 func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	fresh := r.Proof != nil && !r.Proof.Stale
 	if fresh {
@@ -222,8 +222,8 @@ func retryAfterOf(line wire.ResolveLine) time.Duration {
 
 // unanswered returns the identifiers to request next, and their indexes in b.ids.
 //
-// If several records wait for the same unreachable provider, it returns only the first, as a probe. A resolver counts each such
-// record as a cache miss, so requesting them all in each round would use up the caller's rate limit.
+// If several records wait for the same unreachable provider, only the first record's identifier is returned, as a probe. A
+// resolver counts each such record as a cache miss, so requesting them all in each round would use up the caller's rate limit.
 func (b *resolveBatch) unanswered() (ids []registry.ID, indexes []int) {
 	probed := map[registry.ID]bool{}
 	for i := b.delivered; i < len(b.ids); i++ {
@@ -346,8 +346,8 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 }
 
 // pendingRefusal returns an error that summarises the lines being retried. If any lines are rate-limited, the error's RetryAfter
-// comes from those lines. An unreachable country has a long backoff, and waiting that long would leave no time to retry the
-// rate-limited lines.
+// comes from those lines alone. The lines of an unreachable country have a long Retry-After, and waiting that long would leave no
+// time to retry the rate-limited lines.
 func (b *resolveBatch) pendingRefusal() *registry.Error {
 	waits := map[int]time.Duration{} // the longest Retry-After for each HTTP status
 	for _, line := range b.held {

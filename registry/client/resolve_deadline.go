@@ -15,8 +15,8 @@ import (
 // while it stays down. A country that recovers gets a new deadline at its next outage.
 type outageDeadlines map[registry.Country]time.Time
 
-// deadline returns the retry deadline for a line that has just failed because of an outage in country. It is zero if ctx has no
-// deadline.
+// deadline returns the retry deadline for a line that has just failed because of an outage in the given country. The result is
+// zero if ctx has no deadline.
 func (down outageDeadlines) deadline(ctx context.Context, country registry.Country) time.Time {
 	end, ok := ctx.Deadline()
 	if !ok {

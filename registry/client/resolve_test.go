@@ -354,8 +354,8 @@ func requestsOf(ids ...registry.ID) (list []registry.ID) {
 // unavailableIn is unavailableLine for any country.
 func unavailableIn(country string) string { return strings.Replace(unavailableLine, "xa", country, 1) }
 
-// The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits a 2
-// s outage.
+// The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits an
+// outage that lasts two more seconds.
 func TestLookupIsRetriedIfOutageBeginsMidBatch(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -29,8 +29,8 @@ func refuseCursor(w http.ResponseWriter, err registry.Error) {
 	_, _ = w.Write(body)
 }
 
-// serveRestoredEvents responds like a registry whose log had positions 0 to 3 in timeline 7, and was then restored from a backup
-// with only positions 0 and 1.
+// serveRestoredEvents simulates a restored registry. The log had positions 0 to 3 in timeline 7, but the backup contained only
+// positions 0 and 1.
 func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
 	// These are the cursors that are still valid, each with the next position to send.
 	from := map[string]int{"": 0, "7.1": 2, "8.1": 2, "8.3": 4}
@@ -81,8 +81,8 @@ func TestEventStreamDetectsDivergenceAfterRestore(t *testing.T) {
 	}
 }
 
-// A reader starts from a cursor without a timeline number, and receives no event before the stream ends. It must still notice
-// that the registry was restored.
+// A reader starts from a cursor without a timeline number, and receives no event before the stream ends. The reader must still
+// notice that the registry was restored.
 func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -17,8 +17,8 @@ const (
 	lastPause  = 10 * time.Second
 )
 
-// retry calls try until it succeeds, fails with an error that is not retryable, or Options.Retry has elapsed. If a node is
-// unavailable, all other nodes are tried before the next backoff.
+// retry calls the function "try" repeatedly. It stops after a success, after an error that is not retryable, or when
+// Options.Retry has elapsed. If a node is unavailable, all other nodes are tried before the next backoff.
 func (c *Client) retry(ctx context.Context, try func(*failover) error) error {
 	policy := retry.Policy{For: c.options.Retry, First: firstPause, Max: lastPause, Jitter: true,
 		If: func(err error) (bool, time.Duration) { return isRetryable(err), retryAfter(err) }}

@@ -25,8 +25,8 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// Each case gives three nodes a behaviour, calls every method twice, and checks how long that takes on a fake clock.
-// The client tries the next node after 2 seconds without a response.
+// Each case sets how three nodes behave, calls every client method twice, and measures the calls on a fake clock. The client
+// tries the next node after 2 seconds without a response.
 func TestClientTriesNextNodeAfterTwoSilentSeconds(t *testing.T) {
 	t.Parallel()
 	const s = time.Second

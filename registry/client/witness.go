@@ -25,9 +25,11 @@ type Witness struct {
 	Transport http.RoundTripper
 }
 
-// Add requests a cosignature for a checkpoint, and returns the response's signature lines. The error may be a wire.WitnessSize.
-// Any other error has the kind Unavailable if the witness does not respond, Unverifiable if the witness finds the checkpoint
-// invalid, or Forbidden for any other rejection. An Unavailable error carries the witness's Retry-After.
+// Add requests a cosignature for a checkpoint, and returns the response's signature lines.
+//
+// The error is either a wire.WitnessSize, or has one of three kinds. Unavailable means no response, or the status 429 or 5xx.
+// Such an error carries the witness's Retry-After. Unverifiable means that the witness finds the checkpoint invalid. Forbidden
+// covers every other rejection.
 func (w Witness) Add(ctx context.Context, request wire.AddCheckpoint) (string, error) {
 	status, body, err := w.request(ctx, http.MethodPost, wire.PathAddCheckpoint, request.Bytes())
 	size, sizeErr := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63)
@@ -37,8 +39,8 @@ func (w Witness) Add(ctx context.Context, request wire.AddCheckpoint) (string, e
 	return body, err
 }
 
-// Latest returns the last checkpoint that the witness has cosigned for a log, or "" if the witness serves none. Witnesses need
-// not offer this endpoint, and those without it respond in many different ways. The error kinds are the same as for Add.
+// Latest returns the last checkpoint that the witness has cosigned for a log, or "" if the witness serves none. This endpoint is
+// optional, and witnesses that lack it respond in many different ways. The error kinds are the same as for Add.
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	status, body, err := w.request(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
 	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)

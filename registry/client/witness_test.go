@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// A witness need not serve its latest checkpoint. If it does not, Latest returns no checkpoint and no error. Latest returns an
-// error only for a status that means a temporary failure.
+// A witness need not serve its latest checkpoint. If the witness serves none, Latest returns no checkpoint and no error. Latest
+// returns an error only for a status that means a temporary failure.
 func TestWitnessNeedNotServeItsCheckpoint(t *testing.T) {
 	t.Parallel()
 	cases := map[int]error{

@@ -53,9 +53,9 @@ const (
 	batchBytes = 4 << 20
 )
 
-// SubmitBatch sends operations in batches, and passes each result to the callback, in order. Operations for the same identifier
-// are applied in that order too: if one fails, the later ones for that identifier fail as well. A rejected operation is reported
-// as a result, not as an error of the batch.
+// SubmitBatch sends operations in batches, and passes each result to the callback, in order. The registry applies the operations
+// for one identifier in the order in which they were sent. If one fails, the later ones for that identifier fail as well. A
+// rejected operation is reported as a result, not as an error of the batch.
 //
 // SubmitBatch returns early if the connection, the callback or a whole request fails. Operations without a result may or may not
 // have been stored, and are safe to send again.

@@ -1,9 +1,9 @@
 // Package decline defines how a registry's operator declines an organisation that was never accredited.
 //
 // A decline is a status statement with the status "suspended", and a reason such as "declined at operation 2". The number is the
-// seq of the operation that the operator reviewed. Any later operation means that the organisation has applied again. The time of
-// the suspension could not be used to detect a new application, because a second suspension keeps the time of the first. To
-// verifiers, a decline is an ordinary suspension.
+// seq of the operation that the operator reviewed. Any later operation means that the organisation has applied again. Comparing
+// times would not work, because a second suspension keeps the time of the first. To verifiers, a decline is an ordinary
+// suspension.
 package decline
 
 import (

@@ -57,8 +57,8 @@ func All() (classes, allPurposes []Term) {
 	return slices.Collect(maps.Values(personalData())), slices.Collect(maps.Values(purposes()))
 }
 
-// load parses a CSV file with the columns iri, label, broader (separated by ";") and, for personal data, special. The files are
-// compiled in, so a parse error means a broken build, and load panics.
+// load parses a CSV file with the columns "iri", "label" and "broader". The terms in "broader" are separated by ";". The file for
+// personal data also has the column "special". The files are compiled in, so a parse error means a broken build, and load panics.
 func load(text string) map[string]Term {
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil {

@@ -68,9 +68,9 @@ func ParseAssertion(text, gateIssuerURL string, now time.Time) (*Assertion, erro
 	return a, nil
 }
 
-// Verify checks the signature, and returns the signing key. The client's verified record must list that key for this use, and the
-// key must not be retired. If the assertion has no kid, Verify tries every key that meets these conditions. The error is KeyGone,
-// or of kind BadSignature.
+// Verify checks the signature, and returns the signing key. The client's verified record must list that key for the given use,
+// and the key must not be retired. If the assertion has no "kid" header, Verify tries every key that meets these conditions. The
+// error is KeyGone, or has the kind BadSignature.
 func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multikey, error) {
 	if a.jwt.keyID != "" {
 		return a.jwt.verify(client, use)

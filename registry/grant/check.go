@@ -145,8 +145,8 @@ func Check(grant *Content, facts *Facts) error {
 	return checkFrequency(grant, facts)
 }
 
-// CheckScope runs the first checks of Check. It needs only Now, Deposit, Path and Action, so a gate needs no registry lookup to
-// reject a grant that has ended.
+// CheckScope applies only the first few of Check's rules. These rules read only the facts Now, Deposit, Path and Action, so a
+// gate needs no registry lookup to reject a grant that has ended.
 func CheckScope(grant *Content, facts *Facts) error {
 	linksOnly := facts.Path == "" && facts.Action == "" && grant.LinksAlone()
 	switch d := facts.Deposit; {

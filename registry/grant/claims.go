@@ -67,8 +67,9 @@ func (k LinkKind) checkName(claim string) error {
 	return nil
 }
 
-// CheckClaim checks that this kind of link allows the claim, and that the value has the claim's format. A value is a string, a
-// bool, or for an address a map[string]any of strings. The error's kind is Invalid, and its message never includes the value.
+// CheckClaim checks that this kind of link allows the claim, and that the value has the claim's format. A value is a string or a
+// bool, except that an address is a map[string]any of strings. The error's kind is Invalid, and its message never includes the
+// value.
 func (k LinkKind) CheckClaim(claim string, value any) error {
 	if err := k.checkName(claim); err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Reason says why a grant does not allow something. It implements error, for errors.Is(err, grant.Revoked).
-// It is also the "reason" field of a gate's error response.
+// Reason says why a grant does not allow something. It implements the error interface, so that errors.Is(err, grant.Revoked)
+// works. It is also the "reason" field of a gate's error response.
 type Reason string
 
 // The reasons, in the order in which Check tests them. Only the first three are permanent.
@@ -67,7 +67,7 @@ func (e *Error) Error() string { return e.Detail }
 func (e *Error) Unwrap() error { return e.Reason }
 
 // CauseCode returns a stable code for why the request failed, such as "disk-full". New codes may be added. An empty result means
-// that the cause is unknown. The failure may still have one of the causes that have codes.
+// that the cause is unknown, and does not rule out any cause.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As find the cause code in Cause, for use within this module. It matches no other target.

@@ -26,8 +26,8 @@ func wantPlainText(t *testing.T, w grant.Words) {
 	}
 }
 
-// Any grant that parses is described in plain text, does not make Check panic, and can be signed again. Only the unchanged seed
-// has a valid signature.
+// If a grant parses, then its description must be plain text, Check must not panic, and signing the grant again must succeed.
+// Only the unchanged seed has a valid signature.
 func FuzzGrant(f *testing.F) {
 	fuzzParts(f, exampleGrant().Text(), func(t *testing.T, text string) {
 		g, err := grant.Parse(text)

@@ -45,8 +45,8 @@ type Grant struct {
 // Open reports whether this is an open grant, which lets anyone read.
 func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
 
-// Sign signs the content and returns the grant. It sets V and Iss, and fills in Jti if it is empty. The signer must use one of
-// the passport's grant keys. Sign returns the same errors as Parse.
+// Sign signs the content and returns the grant. It sets V and Iss, and fills in Jti if that field is empty. The signer must use
+// one of the passport's grant keys. Sign returns the same errors as Parse.
 func (c Content) Sign(signer Signer) (*Grant, error) {
 	c.V = 1
 	c.Iss = signer.ID
@@ -94,7 +94,7 @@ func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
 }
 
 // Successor returns the content of a grant that replaces g. The new grant starts at the given time, and has the same lifetime. To
-// move to another vault, set Aud and Paths in the result.
+// use the new grant at another vault, set Aud and Paths in the result.
 func (g *Grant) Successor(now time.Time) Content {
 	c := g.Content
 	c.Replaces = g.Name

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// jwt is a request or an assertion. Third-party libraries produce these JWTs, so they are parsed more leniently than the rules in
-// registry/DESIGN.md allow. Lenient parsing is safe because these JWTs are not stored, and are never identified by their hash.
+// jwt is a request or an assertion. Third-party libraries produce these JWTs, so the parser is more lenient than the rules in
+// registry/DESIGN.md. That is safe because these JWTs are not stored, and are never identified by their hash.
 type jwt struct {
 	header struct {
 		Alg  string         `json:"alg"`

@@ -121,8 +121,8 @@ func (c *Content) needs() Permission {
 	return p
 }
 
-// Shown returns the attestations in c.Links, which may still be forged: see Attestation.Verify. Shown skips malformed
-// attestations. Those occur only in content that Parse has not checked.
+// Shown returns the attestations in c.Links. They may be forged, so check them with Attestation.Verify. Shown skips malformed
+// attestations, which occur only if Parse has not checked c.
 func (c *Content) Shown() (all []*Attestation) {
 	for _, text := range c.Links {
 		if a, err := ParseAttestation(text); err == nil {

@@ -41,8 +41,8 @@ func bankParty() grant.Party {
 	}
 }
 
-// An attestation is a JWS followed by its disclosures, each part ending in "~". Show keeps only the named claims' disclosures.
-// Each case maps a malformed attestation to a substring of the expected error.
+// An attestation is a JWS followed by its disclosures. Each part ends in "~". Show keeps only the disclosures of the named
+// claims. Each case maps a malformed attestation to a substring of the expected error.
 func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	other := must(bankClaims().Sign(bank))
@@ -236,8 +236,8 @@ func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	}
 }
 
-// The request asks for one bank link of substantial assurance, with the IBAN and optionally the name. Attestation.Text discloses
-// all claims, and Attestation.Show only the named ones. "<nil>" means no error.
+// The request asks for one bank link with the assurance level "substantial". The IBAN is required, and the name is optional.
+// Attestation.Text discloses all claims, whereas Attestation.Show discloses only the named ones. "<nil>" means no error.
 func TestGrantMustCarryExactlyTheRequestedIdentityLinks(t *testing.T) {
 	signed := func(edit func(*grant.Attested)) string {
 		a := bankClaims()

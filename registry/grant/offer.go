@@ -157,9 +157,9 @@ func (o *Offer) Check(company Party, now time.Time) error {
 	return o.Request().Check(company, now)
 }
 
-// VerifyAt checks only that the company signed the offer with a key that it had at the signing time. companyKeys is the keyring
-// from the company's verified history. A company calls VerifyAt before trusting its own offers file. The error's kind is
-// BadSignature.
+// VerifyAt checks only that the company signed the offer, and that the key belonged to the company at the signing time.
+// companyKeys is the keyring from the company's verified history. A company calls VerifyAt before trusting its own offers file.
+// The error's kind is BadSignature.
 func (o *Offer) VerifyAt(companyKeys registry.Keyring) error {
 	for _, k := range companyKeys.At(o.Issued) {
 		if public, err := jws.ParseMultikey(string(k.Key)); err == nil && k.ID == o.jwt.keyID && o.message.Verify(public) == nil {
@@ -215,7 +215,7 @@ type OfferLine struct {
 // "#". If several valid offers have the same ID, the first wins.
 //
 // To bound the number of signature checks, it checks at most MaxOffers lines, valid or not. Skipped lines do not count. If the
-// file has more lines to check, the result ends with an extra entry that says so.
+// file exceeds this limit, the result ends with an extra entry that reports the excess.
 func CheckOffers(offersFile []byte, companyID registry.ID, company Party, now time.Time) []OfferLine {
 	var all []OfferLine
 	number := 0

@@ -29,8 +29,9 @@ const (
 	OnwardProcessors = "processors"
 )
 
-// Permission is the access that a company requests and a grant gives. The gate enforces Actions, Class, Shapes, Since and
-// Frequency. The other fields are the company's signed promises. In a links-only grant, all the enforced fields are empty.
+// Permission describes the access that a company requests, or that a grant allows. The gate enforces Actions, Class, Shapes,
+// Since and Frequency. The other fields are the company's signed promises. In a links-only grant, all the enforced fields are
+// empty.
 type Permission struct {
 	Actions       []Action           `json:"actions,omitempty"`
 	Class         []string           `json:"class,omitempty"`  // DPV classes of personal data
@@ -242,8 +243,8 @@ func (c *Consideration) check() error {
 	return nil
 }
 
-// webURL parses a URL that a holder may be sent to. It rejects URLs that browsers and Go parse
-// differently, and characters that would terminate a link in a header or a page.
+// webURL parses a URL that a holder may be sent to. It rejects a URL if browsers would parse it differently from Go. It also
+// rejects characters that would terminate a link in a header or a page.
 func webURL(s string) (*url.URL, error) {
 	u, err := url.Parse(s)
 	switch {

@@ -102,8 +102,8 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 	return r.message.Verify(public)
 }
 
-// VerifyAt checks the signature with the keys that the provider had at the receipt's time. providerKeys is the keyring
-// from the provider's verified history. The error is KeyGone, or of kind BadSignature.
+// VerifyAt checks the signature with the keys that the provider had at the receipt's time. providerKeys is the keyring from the
+// provider's verified history. The error is KeyGone, or has the kind BadSignature.
 func (r *Receipt) VerifyAt(providerKeys registry.Keyring) error {
 	var err error = Errorf(KeyGone, "the receipt is dated %s, but the provider %s was not using the key %s at that time, "+
 		"or has since declared the key stolen",

@@ -29,8 +29,8 @@ type Ask struct {
 	// request, leave Actions, Class and Frequency empty.
 	Links []LinkAsk
 
-	// SignIn asks the holder to prove control of the passport. The wallet then reuses an earlier grant if one covers
-	// the rest of the request: see CoveredBy. To request only a sign-in, leave Permission, Life and Links empty.
+	// SignIn asks the holder to prove control of the passport. If an earlier grant covers the rest of the request, the wallet
+	// reuses that grant: see CoveredBy. To request only a sign-in, leave Permission, Life and Links empty.
 	SignIn bool
 }
 
@@ -231,8 +231,10 @@ func (r *Request) Link(walletURL string) string {
 }
 
 // Check validates a request before a wallet shows it. The company argument is the verified record of r.Company. If Check fails,
-// the wallet must not redirect to RedirectURI. The error is an *Error, or of kind Invalid (validity period), BadSignature or
-// Forbidden (redirect_uri).
+// the wallet must not redirect to RedirectURI.
+//
+// The error is an *Error, or has one of three kinds: Invalid for a bad validity period, Forbidden for a bad redirect_uri, or
+// BadSignature.
 func (r *Request) Check(company Party, now time.Time) error {
 	if company.Unproved != nil {
 		return company.Unproved

@@ -31,8 +31,8 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 }
 
 // Shows reports whether p covers the named file in a strand. Without Shapes, p covers all files. With Shapes, p covers two kinds
-// of file for each listed shape: current.ndjson, and the monthly files from the month p.Since onwards. In that case, the name
-// must exactly match one of the forms that SplitFileName accepts.
+// of file for each listed shape: current.ndjson, and the monthly files from the month p.Since onwards. With Shapes, fileName must
+// also exactly match one of the forms that SplitFileName accepts.
 func (p Permission) Shows(fileName string) bool {
 	if len(p.Shapes) == 0 {
 		return true

@@ -33,8 +33,8 @@ type SignInContent struct {
 	Grant    Name        `json:"grant,omitzero"`
 }
 
-// SignIn is a holder's signed response to a company's request, which shows that the holder is present. It is well-formed, but may
-// still be forged: see Verify. Do not modify it.
+// SignIn is a holder's signed response to a company's request. The response shows that the holder is present. A SignIn is
+// well-formed, but may still be forged: see Verify. Do not modify it.
 type SignIn struct {
 	SignInContent
 	KeyID   string // the passport's signing key, according to the header
@@ -173,9 +173,9 @@ func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 	return key.Key, s.message.Verify(public)
 }
 
-// CoveredBy checks that a grant gives at least what is requested, with the same promises (apps/FORMAT.md, "Sign-in"). It
-// ignores the grant's first month, lifetime and optional claims, because the holder chooses those. It does not check
-// the company or the grant's status, and does not verify links. The error's kind is Invalid.
+// CoveredBy checks that a grant gives at least what is requested, with the same promises (apps/FORMAT.md, "Sign-in"). It ignores
+// the grant's first month, lifetime and optional claims, because the holder chooses those. It checks neither the grant's status
+// nor which company the grant is for, and does not verify links. The error's kind is Invalid.
 func (a Ask) CoveredBy(grant *Content) error {
 	promised := a.Permission
 	promised.Actions = grant.Actions

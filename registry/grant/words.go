@@ -11,8 +11,8 @@ import (
 )
 
 // Words describes a request or a grant to its holder in English sentences. The sentences contain no text from the company, except
-// the URL of the terms and the names of shapes. They also omit the company's name, so show its name from the registry beside
-// them.
+// the URL of the terms and the names of shapes. They also omit the company's name. The caller should display the name from the
+// registry beside them.
 type Words struct {
 	Enforced []string `json:"enforced"`           // terms that the vault enforces
 	Promised []string `json:"promised,omitempty"` // terms that the company promises but that no vault can enforce

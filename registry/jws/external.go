@@ -12,9 +12,9 @@ var ErrExternalSigner = errors.New("the key's signer failed")
 
 // ExternalKey returns a key whose secret is held outside this process, for example in a hardware module.
 //
-// The sign function receives the signing input, and returns 64 bytes. For P-256 they are r‖s, and s may be high. The function
-// must be safe for concurrent use. To reject an input permanently, it returns an [*Error]. Each signature is verified before use,
-// so a faulty device cannot put a bad signature into a log.
+// The function "sign" receives the signing input, and returns a signature of 64 bytes. A P-256 signature is r‖s, and s may be in
+// the high form. The function must be safe for concurrent use. To reject an input permanently, it returns an [*Error]. Each
+// signature is verified before use, so a faulty device cannot put a bad signature into a log.
 func ExternalKey(public PublicKey, sign func(signingInput []byte) ([]byte, error)) PrivateKey {
 	return PrivateKey{public: public, external: sign}
 }

@@ -107,8 +107,8 @@ func numberByte(c byte) bool {
 	return '0' <= c && c <= '9'
 }
 
-// pointerAt returns the JSON pointer of the value at the given byte offset, as an error message prefix. It parses the data a
-// second time, which is acceptable because it runs only after an error.
+// pointerAt returns the JSON pointer of the value at the given byte offset, formatted as the prefix of an error message. It
+// parses the data a second time. That cost is acceptable, because pointerAt runs only after an error.
 func pointerAt(data []byte, at int) string {
 	dec := jsontext.NewDecoder(bytes.NewReader(data))
 	for dec.InputOffset() <= int64(at) {

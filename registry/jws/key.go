@@ -23,9 +23,9 @@ const (
 	ES256   Algorithm = "ES256"   // ECDSA on P-256 with SHA-256, RFC 7518
 )
 
-// Multikey is a public key as text (W3C Controlled Identifiers): "z" and the base58btc encoding of multicodec
-// and key bytes. An Ed25519 key has 48 characters and begins with z6Mk. A P-256 key has 49 and begins with
-// zDn. A value of this type need not be valid: [ParseMultikey] checks it.
+// Multikey is a public key as text (W3C Controlled Identifiers). The text is "z", followed by the base58btc encoding of a
+// multicodec prefix and the key's bytes. An Ed25519 key has 48 characters and begins with z6Mk. A P-256 key has 49 and begins
+// with zDn. A value of this type need not be valid: [ParseMultikey] checks it.
 type Multikey string
 
 // MaxMultikeyLen is the length in bytes of the longest Multikey.
@@ -87,8 +87,8 @@ func ParseMultikey(s string) (PublicKey, error) {
 		return PublicKey{}, invalid("key %s: %v", quoted(s), err)
 	}
 
-	// The text s needs no check for canonical form. Two base58 encodings of a number can differ only in leading 1s, which decode
-	// to zero bytes, and no codec begins with a zero byte.
+	// The text s is always canonical here, so no check is needed. Two base58 encodings of a number can differ only in leading "1"
+	// characters. Those decode to zero bytes, and no codec begins with a zero byte.
 	k.text = Multikey(s)
 	return k, nil
 }
@@ -138,8 +138,8 @@ func newEd25519(b []byte) (PublicKey, error) {
 		return PublicKey{}, invalid("the public key is not a point of the Ed25519 curve")
 	}
 
-	// SetBytes accepts y ≥ p, as the standard library's signature verification does, so reject that case here. SetBytes also
-	// accepts x = 0 with the sign bit set, but such points have order 1 or 2, and the subgroup check refuses them.
+	// Like the standard library's signature verification, SetBytes accepts y ≥ p. That case must therefore be rejected here.
+	// SetBytes also accepts x = 0 with the sign bit set, but such points have order 1 or 2, and the subgroup check refuses them.
 	if !belowFieldPrime(b) {
 		return PublicKey{}, invalid("the public key is not the canonical encoding of its Ed25519 point: y is not below 2^255-19")
 	}

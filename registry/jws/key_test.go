@@ -152,7 +152,7 @@ func TestParseMultikeyRefusesMalformedKeys(t *testing.T) {
 		"P-256 hybrid":          {encodeKey(t, b58, multicodec.P256Pub, append([]byte{6}, compressed[1:]...)), "compressed"},
 		"P-256 prefix 4":        {encodeKey(t, b58, multicodec.P256Pub, append([]byte{4}, compressed[1:]...)), "compressed"},
 		"P-256 infinity":        {encodeKey(t, b58, multicodec.P256Pub, []byte{0}), "compressed"},
-		// No point has x = 1, because 1 - 3 + b is not a square. x = p is a non-canonical encoding of x = 0.
+		// No point has x = 1, because x³ - 3x + b is then not a square. The encoding with x = p is a non-canonical form of x = 0.
 		"P-256 off the curve": {
 			encodeKey(t, b58, multicodec.P256Pub, append([]byte{2}, append(make([]byte, 31), 1)...)),
 			"not a point",

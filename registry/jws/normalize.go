@@ -8,9 +8,9 @@ import (
 	"slices"
 )
 
-// Normalize returns a compact JWS with its ES256 signature in low-S form, the only form that [Message.Verify] accepts. Most JWT
+// Normalize returns a compact JWS with its ES256 signature in low-S form. [Message.Verify] accepts only that form, but most JWT
 // libraries produce the high-S form for half of their signatures. Both forms are equivalent, and the message's name does not
-// change. The disclosures of an SD-JWT may follow the JWS.
+// change. In the input, the disclosures of an SD-JWT may follow the JWS.
 //
 // Call Normalize on a JWS received from its signer, and store the result. Do not call it on a JWS from a log or a proof, because
 // the hashes in logs and proofs cover the exact signature.

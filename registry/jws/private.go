@@ -15,8 +15,8 @@ import (
 	"math/big"
 )
 
-// Signer creates signatures. It is a [PrivateKey] or a hardware key. Sign receives the signing input, not its hash, and returns
-// 64 bytes: for P-256, r‖s with a low s. A Signer must be safe for concurrent use.
+// Signer creates signatures. It is a [PrivateKey] or a hardware key. Sign receives the signing input, not its hash, and returns a
+// signature of 64 bytes. A P-256 signature must be r‖s with a low s. A Signer must be safe for concurrent use.
 type Signer interface {
 	Public() PublicKey
 	Sign(signingInput []byte) ([]byte, error)
@@ -63,9 +63,9 @@ func GenerateKey(alg Algorithm) (PrivateKey, error) {
 	return PrivateKey{}, invalid("cannot generate a key for algorithm %s, expected Ed25519 or ES256", quoted(string(alg)))
 }
 
-// ParsePrivateKey parses a PKCS#8 key in PEM (RFC 5958, RFC 7468) of at most 4 KiB. It must be exactly one
-// block of type PRIVATE KEY, without headers and without text around it. The error's kind is Invalid or
-// TooLarge. Its message never quotes the key.
+// ParsePrivateKey parses a PKCS#8 key in PEM (RFC 5958, RFC 7468). The input may have at most 4 KiB. It must be exactly one block
+// of type PRIVATE KEY, with no headers and no surrounding text. The error's kind is Invalid or TooLarge. The error message never
+// quotes the key.
 func ParsePrivateKey(pemBytes []byte) (PrivateKey, error) {
 	if len(pemBytes) > maxPEM {
 		return PrivateKey{}, &Error{TooLarge, tooLong("private key", len(pemBytes), maxPEM)}

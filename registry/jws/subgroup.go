@@ -5,30 +5,29 @@ import (
 	"filippo.io/edwards25519/field"
 )
 
-// inPrimeOrderSubgroup reports whether p has the prime order ℓ: it is in the subgroup of that order, and is
-// not the identity. p must have Z = 1, as SetBytes leaves it. This costs two exponentiations in the field, a
-// quarter of the cost of multiplying p by ℓ (BenchmarkSubgroup). The tests compare the results with that multiplication.
+// inPrimeOrderSubgroup reports whether p has the prime order ℓ. That means that p is in the subgroup of order ℓ, and is not the
+// identity. p must have Z = 1, which is true after SetBytes. The check takes two exponentiations in the field. It is four times
+// as fast as multiplying p by ℓ (BenchmarkSubgroup). The tests compare the results with that multiplication.
 //
-// The points of the curve are a cyclic group E of order 8ℓ, and the subgroup is 8E. A Tate pairing with a
-// point of small order shows which coset contains p, without multiplying p (D. Koshelev, "Subgroup
-// membership testing on elliptic curves via the Tate pairing", 2022). To distinguish the cosets of E/8E, the
-// pairing needs 8th roots of unity, which this field does not have. So the code first undoes half of a
-// doubling of p (T. Pornin, "Point-halving and subgroup membership in twisted Edwards curves", 2022). P is
-// the field's prime, 2^255-19.
+// The points of the curve are a cyclic group E of order 8ℓ, and the subgroup is 8E. A Tate pairing with a point of small order
+// shows which coset contains p, without multiplying p (D. Koshelev, "Subgroup membership testing on elliptic curves via the Tate
+// pairing", 2022). To distinguish the cosets of E/8E, the pairing needs 8th roots of unity, which this field does not have. So
+// the code first undoes half of a doubling of p (T. Pornin, "Point-halving and subgroup membership in twisted Edwards curves",
+// 2022). P is the field's prime, 2^255-19.
 //
-//   - On the Montgomery form v² = u(u²+Au+1), doubling is an isogeny to E': Y² = X(X²-2AX+A²-4), followed by
-//     its dual ψ: (X,Y) ↦ (Y²/4X², …). p is in 2E, the image of ψ, if and only if u is a square. Then X =
-//     A+2u+2v/√u and Y = 2X√u are a point q of E' with ψ(q) = p or -p.
-//   - p is in 8E if and only if q is in the preimage of 8E under ψ. This group consists of 4E' and its sums
-//     with (0,0), since the kernel of ψ is O and (0,0). It has index 4 in E'. So it is the group of all
-//     points whose pairing with a point S of order 4 is one, provided that the pairing of (0,0) is one too.
-//   - The points S with 2S = (A+2,0) have the tangents Y = λ(X-A-2) with λ = ±√(A+2)±2. So their pairing with
-//     q is ((Y-λ(X-A-2))²/(X-A-2)) to the power of (P-1)/4. At (0,0) the base is -λ²(A+2), which is a fourth
-//     power for one of √(A+2)±2. The code uses that λ.
+//   - On the Montgomery form v² = u(u²+Au+1), doubling is an isogeny to E': Y² = X(X²-2AX+A²-4), followed by its dual ψ: (X,Y) ↦
+//     (Y²/4X², …). p is in 2E, the image of ψ, if and only if u is a square. Then X = A+2u+2v/√u and Y = 2X√u are a point q of E'
+//     with ψ(q) = p or -p.
+//   - p is in 8E if and only if q is in the preimage of 8E under ψ. This group consists of 4E' and its sums with (0,0), since the
+//     kernel of ψ is O and (0,0). It has index 4 in E'. Let S be a point of order 4 whose pairing with (0,0) is 1. The group then
+//     contains exactly the points whose pairing with S is 1.
+//   - The points S with 2S = (A+2,0) have the tangents Y = λ(X-A-2) with λ = ±√(A+2)±2. So their pairing with q is
+//     ((Y-λ(X-A-2))²/(X-A-2)) to the power of (P-1)/4. At (0,0) the base is -λ²(A+2), which is a fourth power for one of
+//     √(A+2)±2. The code uses that λ.
 //
-// The code uses x and y of the Edwards form, with u = (1+y)/(1-y), v/u = c/x and c² = -(A+2). It has no
-// divisions: the factors that it leaves out are fourth powers, which do not change the result. If a value
-// becomes zero, p is of small order, and the result is zero too.
+// The code uses x and y of the Edwards form, with u = (1+y)/(1-y), v/u = c/x and c² = -(A+2). It avoids divisions by leaving out
+// factors that are fourth powers. Such factors do not change the result. If a value becomes zero, p is of small order, and the
+// result is zero too.
 func inPrimeOrderSubgroup(p *edwards25519.Point) bool {
 	x, y, _, _ := p.ExtendedCoordinates()
 	var below, r, d, n, l, m, t field.Element

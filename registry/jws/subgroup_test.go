@@ -8,8 +8,8 @@ import (
 	"filippo.io/edwards25519"
 )
 
-// ofPrimeOrder checks by the definition whether p has prime order: ℓp is the identity, and p itself is not. The library reduces
-// scalars modulo ℓ, so it cannot multiply by ℓ. ofPrimeOrder checks the equivalent condition (ℓ-1)p = -p instead.
+// ofPrimeOrder uses the definition of prime order to check p: ℓp must be the identity, and p itself must not be. The library
+// reduces scalars modulo ℓ, so it cannot multiply by ℓ. ofPrimeOrder checks the equivalent condition (ℓ-1)p = -p instead.
 func ofPrimeOrder(tb testing.TB, p *edwards25519.Point) bool {
 	tb.Helper()
 	one, err := edwards25519.NewScalar().SetCanonicalBytes(append([]byte{1}, make([]byte, 31)...))

@@ -129,8 +129,8 @@ func TestVerifyRejectsInvalidEd25519Signatures(t *testing.T) {
 	s := new(big.Int).SetBytes(reversed(m.sig[32:]))
 	tooBig := reversed(s.Add(s, order).FillBytes(make([]byte, 32)))
 
-	// The signer adds a point of small order to R. A verifier that multiplies by the cofactor accepts that, and the standard
-	// library does not. If a registry's nodes used different kinds of verifier, their states would diverge.
+	// The signer adds a point of small order to R. A verifier that multiplies by the cofactor accepts such a signature, but the
+	// standard library rejects it. If a registry's nodes used different kinds of verifier, their states would diverge.
 	cofactored := cofactoredSignature(t, key.secret().ed, m.SigningInput())
 
 	zero := make([]byte, 32)

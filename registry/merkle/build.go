@@ -1,8 +1,8 @@
 package merkle
 
-// BuildMap builds the map for the given log size in one scan of all rows. It calls save, if not nil, for every bucket, in
-// ascending order of bucket names. It needs little more memory than the Map itself. The error's kind is Damaged for a row that is
-// empty or has an incomplete version.
+// BuildMap builds the map for the given log size in one scan of all rows. If save is not nil, BuildMap calls it for every bucket,
+// in ascending order of bucket names. BuildMap needs little more memory than the Map itself. The error's kind is Damaged for a
+// row that is empty or has an incomplete version.
 func BuildMap(logSize int64, rows Rows, save SaveBucketFunc) (Map, error) {
 	b := builder{source: source{rows: rows, size: logSize}, save: save}
 	if err := b.startScan(); err != nil {
@@ -15,7 +15,7 @@ func BuildMap(logSize int64, rows Rows, save SaveBucketFunc) (Map, error) {
 	return Map{logSize, top}, nil
 }
 
-// LoadMap rebuilds the map for the given log size from the saved bucket hashes, so that a starting node reads only about one
+// LoadMap rebuilds the map for the given log size from the saved bucket hashes. A starting node therefore reads only about one
 // short row per ten subjects. Successive calls of nextBucket must return the buckets sorted by name, and then a nil name. The
 // caller must compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a valid map.
 func LoadMap(logSize int64, nextBucket func() (name []byte, h Hash, err error)) (Map, error) {

@@ -1,11 +1,11 @@
 // Package merkle implements a registry's log and map. The log is append-only, with one leaf per entry. The map records, for each
-// subject, the number of its leaves, its resulting status, and a hash chain of those leaves. So a registry cannot show different
-// histories to different readers, or omit the newest change, without leaving evidence.
+// subject, the number of its leaves, its resulting status, and a hash chain of those leaves. If a registry shows different
+// histories to different readers, or omits the newest change, the log and the map provide evidence of that.
 //
 // The package is pure computation. It reads through the small interfaces [Tiles] and [Rows], returns the data that must be
-// stored, and has no I/O, clock or goroutine. So a node, an auditor and a verifier run the same code.
+// stored, and has no I/O, clock or goroutine. This lets a node, an auditor and a verifier run the same code.
 //
-// The rest of this comment specifies every byte, so that it is enough to write another implementation, such as the one in
+// The rest of this comment specifies every byte, so you can write another implementation from it. One such implementation is in
 // scripts/interop/merkle. testdata/vectors.json has examples of everything, and proofs that must be rejected. Integers are
 // big-endian, ‖ means concatenation, a number after a field is its length in bytes, and hashes are SHA-256.
 //
@@ -59,15 +59,15 @@
 // # Map
 //
 // The map is a binary Patricia tree whose leaf nodes are the subjects. An inner node covers all subjects whose keys share a
-// prefix, and splits them at the first bit in which any two differ: 0 is left, 1 is right. Bit 0 is the most significant bit of
-// the first byte.
+// prefix, and splits them at the first bit in which any two keys differ. Keys with a 0 there go left, and keys with a 1 go right.
+// Bit 0 is the most significant bit of the first byte.
 //
 //	value        SHA-256(0x01 ‖ opening)
 //	leaf node    SHA-256(0x02 ‖ subject ‖ value)
 //	inner node   SHA-256(0x03 ‖ bit index 2 ‖ left ‖ right)
 //	empty map    32 zero bytes
 //
-// So the root depends only on the openings in the map.
+// The tree's shape follows from the keys, so the root depends only on the openings in the map.
 //
 // A proof begins with one byte that gives its form. A path follows, unless the map is empty:
 //
@@ -75,10 +75,10 @@
 //	1 ‖ opening 41 ‖ path         the subject has this opening
 //	2 ‖ key 32 ‖ value 32 ‖ path  the subject is not in the map; its key's path ends at this other subject
 //
-// The path has one 33-byte step for each inner node, from the root down: the bit index in 1 byte, and the hash of the sibling
-// subtree, which does not contain the key. A verifier hashes from the leaf node up. It also checks that the bit indexes increase,
-// that no hash is zero, and that a count is not 0. For form 2, it checks that the two keys differ, yet agree at every bit index
-// in the path. With these checks, each subject has exactly one valid proof under a root.
+// The path has one 33-byte step for each inner node, from the root down. A step is the bit index in 1 byte, followed by the hash
+// of the subtree that does not contain the key. A verifier hashes from the leaf node up. It also checks that the bit indexes
+// increase, that no hash is zero, and that a count is not 0. For form 2, it checks that the two keys differ, yet agree at every
+// bit index in the path. With these checks, each subject has exactly one valid proof under a root.
 //
 // # Example
 //
@@ -99,21 +99,21 @@
 //
 // # Storage
 //
-// A node stores one [Row] for each subject, because it must keep the subject's chain. The tree above the rows is never stored. Its
-// upper levels are kept in memory, down to buckets of at most 16 subjects. A bucket is just a range of rows: an update reads the
-// ranges in which something changed, and rehashes them and the paths above them. Only each bucket's hash is stored, in a row of
-// about 40 bytes, so that a node does not have to read all subjects at startup.
+// A node stores one [Row] for each subject, because it must keep the subject's chain. The tree above the rows is never stored.
+// Its upper levels are kept in memory, down to buckets of at most 16 subjects. A bucket is just a range of rows. An update reads
+// and rehashes the buckets that have changed, and then rehashes the paths above them. Only each bucket's hash is stored, in a row
+// of about 40 bytes, so that a node does not have to read all subjects at startup.
 //
 // This layout minimises writes. Storing tree nodes or whole buckets would multiply the bytes written for each new passport, since
 // keys are random, and the changes in one batch rarely share a bucket. Buckets are split when they grow, and not at a fixed
 // depth. With a fixed depth, an attacker could search for thousands of identifiers whose keys share a prefix, and make every
 // update among them slow.
 //
-// While the registry accepts new writes, it must still be able to prove the published map, and the sealed map that is waiting for
-// cosignatures. The in-memory tree is immutable, so an older [Map] is just a value that the caller still holds. Below that tree,
-// a row keeps the versions that these maps need, and drops the others when it is next written (see [Row.WithOpening]).
-// Nothing has to be cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the newest map. Update can
-// then roll it back to the published map, given the subjects that have changed since.
+// While the registry accepts new writes, it must still serve proofs from two older maps: the published map, and the sealed map
+// that is waiting for cosignatures. The in-memory tree is immutable, so an older [Map] is just a value that the caller still
+// holds. Each row keeps the versions that these maps need. Its other versions are dropped when the row is next written (see
+// [Row.WithOpening]). Nothing has to be cleaned up, and nothing waits for a witness. After a restart, [LoadMap] returns the
+// newest map. Update can then roll it back to the published map, given the subjects that have changed since.
 //
 // A registry does this with each batch:
 //
@@ -122,8 +122,8 @@
 //	row = row.WithOpening(newSize, opening, published, sealed)   // once for each subject: store the row
 //	m, err = m.Update(newSize, changes, rows, saveBucket)        // all in one database batch
 //
-// Commit the batch before the next Update, which reads the rows that this batch wrote. A seal needs an Update to compute its
-// map root, so a seal should be the last entry of its batch.
+// Commit each batch before the next Update, because Update reads the rows that the previous batch wrote. A seal needs an Update
+// to compute its map root, so a seal should be the last entry of its batch.
 //
 // Start reading at leaf.go and opening.go. Then log.go has the log, map.go the map, and prove.go its proofs.
 package merkle

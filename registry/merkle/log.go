@@ -11,9 +11,9 @@ import (
 // maxSize is far above the size of any real log. It protects tlog's functions, which loop forever for sizes above 2^62.
 const maxSize = 1 << 60
 
-// Log is the log's Merkle tree at one size. It holds just enough to append leaves and to compute the root: at most 63 hashes. The
-// zero Log is empty. A Log is immutable, so it is safe for concurrent use, and stays valid after Append has returned a larger
-// one.
+// Log is the log's Merkle tree at one size. It holds at most 63 hashes, which is just enough to append leaves and to compute the
+// root. The zero Log is empty. A Log is immutable, so it is safe for concurrent use. Append returns a new Log, and the old one
+// stays valid.
 type Log struct {
 	size int64
 	// edge holds the roots of the largest full subtrees, from left to right. There is one root for each set bit of the log size.
@@ -106,8 +106,8 @@ func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
 	return l, segments
 }
 
-// ProveInclusion returns the inclusion proof for the leaf at index, which CheckInclusion verifies. The error's kind is Invalid if there is
-// no such leaf, and Damaged if the tiles do not match the root.
+// ProveInclusion returns the inclusion proof for the leaf at the given index. CheckInclusion verifies such a proof. The error's
+// kind is Invalid if there is no such leaf, and Damaged if the tiles do not match the root.
 func (l Log) ProveInclusion(index int64, tiles Tiles) ([]Hash, error) {
 	if index < 0 || index >= l.size {
 		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", index, l.size)
@@ -131,8 +131,9 @@ func (l Log) ProveInclusion(index int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// ProveConsistency returns the consistency proof from an earlier size to the log's current size, which CheckConsistency verifies.
-// The error's kind is Invalid for a size below 1 or above the log's, and Damaged if the tiles do not match the root.
+// ProveConsistency returns the consistency proof from an earlier size to the log's current size. CheckConsistency verifies such a
+// proof. The error's kind is Invalid if oldSize is below 1 or above the log's size, and Damaged if the tiles do not match the
+// root.
 func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
 	if oldSize < 1 || oldSize > l.size {
 		return nil, errorf(Invalid, "cannot prove that the log grew from size %d to %d: the old size must be 1 to %d",
@@ -155,8 +156,8 @@ func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
 	return proof, nil
 }
 
-// CheckInclusion verifies an inclusion proof: that the log with this size and root has the given leaf at the given index. The
-// error's kind is Unproven.
+// CheckInclusion verifies an inclusion proof. The proof must show that the log with this size and root has the given leaf at the
+// given index. The error's kind is Unproven.
 func CheckInclusion(proof []Hash, logSize int64, root Hash, index int64, leaf Leaf) error {
 	if logSize > maxSize || tlog.CheckRecord(proof, logSize, root, index, leaf.Hash()) != nil {
 		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, logSize)
@@ -164,9 +165,9 @@ func CheckInclusion(proof []Hash, logSize int64, root Hash, index int64, leaf Le
 	return nil
 }
 
-// CheckConsistency verifies a consistency proof: that the log with this size and root extends the log with oldSize and oldRoot.
-// The error's kind is Unproven. The check always fails if oldSize is 0. That case needs no proof, because every log extends the
-// empty log.
+// CheckConsistency verifies a consistency proof. The proof must show that the log with this size and root extends the log with
+// oldSize and oldRoot. The error's kind is Unproven. The check always fails if oldSize is 0. That case needs no proof, because
+// every log extends the empty log.
 func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
 	if size > maxSize || tlog.CheckTree(proof, size, root, oldSize, oldRoot) != nil {
 		return errorf(Unproven, "the consistency proof is invalid: "+

@@ -14,8 +14,8 @@ type Map struct {
 	top  tree
 }
 
-// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. The field named "below" holds the two
-// children, indexed by the key's next bit. It is nil for a bucket.
+// tree is the subtree for one key prefix. Its hash is zero if no key has that prefix. The field "below" holds the two children,
+// indexed by the key's next bit. In a bucket, that field is nil.
 type tree struct {
 	hash  Hash
 	below *[2]tree
@@ -72,9 +72,9 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 	return p.key, p.lastKey()
 }
 
-// Update returns the map for another log size. The changes must list every subject whose opening differs at that size, once each,
-// in ascending key order. The rows must still contain the openings that m uses, and may already contain the changes. If save is
-// not nil, Update calls it for each bucket that changed.
+// Update returns the map for another log size. The slice "changes" must list every subject whose opening at the new size differs
+// from its opening in m. Each subject must appear once, in ascending key order. The rows must still contain the openings that m
+// uses, and may already contain the changes. If save is not nil, Update calls it for each bucket that changed.
 //
 // The new size may be smaller than m's. The openings are then those that [Row.At] returns for that size. A node passes a smaller
 // size at startup, to roll the newest map back to the published one.

@@ -57,8 +57,8 @@ func TestMapMatchesReferenceModel(t *testing.T) {
 	})
 }
 
-// checkBucketRanges checks two properties of BucketRange. Given only the rows within its ranges, Update must turn the map m into
-// the map "next". No range may be larger than a bucket.
+// checkBucketRanges checks two properties of BucketRange. First, Update must be able to turn the map m into the map "next" with
+// only the rows in the returned ranges. Second, no range may be larger than a bucket.
 func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStore) {
 	t.Helper()
 	fetched := newMemStore(3)

@@ -11,8 +11,8 @@ const (
 const stepSize = 1 + 32
 
 // Prove returns the proof of a subject's opening, or of its absence. VerifyMapProof verifies the proof. The rows must still
-// contain the openings that this map uses. The rows can come from any database snapshot that was taken while Row.WithOpening was
-// still keeping those openings.
+// contain the openings that this map uses. Any database snapshot will do, if Row.WithOpening had not yet dropped those openings
+// when the snapshot was taken.
 //
 // The error's kind is Damaged if the rows do not match the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
@@ -66,8 +66,8 @@ func (s *subject) proofHead(k Key) []byte {
 }
 
 // VerifyMapProof verifies a map proof against root, and returns the subject's opening. It returns the zero Opening if the proof
-// shows that the subject is not in the map, which means that it has no log entries. There is only one valid proof for a subject
-// and a root.
+// shows that the subject is not in the map. Such a subject has no log entries. There is only one valid proof for a subject and a
+// root.
 //
 // The error's kind is Invalid for a malformed proof, and Unproven for a proof of another subject or root.
 func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
@@ -105,8 +105,8 @@ func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
 }
 
 // checkPath checks that the steps lead from the root to the leaf node with the key "end" and the given value. It also checks that
-// the key k takes the same path. If k differs from "end", the shared path proves that k is absent. If both keys were in the map,
-// their paths would separate at the first bit in which the keys differ.
+// the key k takes the same path. If k differs from "end", the shared path proves that k is absent. The reason is that two keys in
+// the map never share a path: their paths separate at the first bit in which the keys differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",

@@ -3,14 +3,14 @@ package merkle
 import "encoding/binary"
 
 // Row is a subject's stored row: a list of versions, newest first. It holds the newest opening, and the older openings that older
-// maps still need. A version is the log size from which an opening applies (8 bytes), followed by that opening (41 bytes). An
-// empty Row has no versions.
+// maps still need. A version consists of a log size (8 bytes) and an opening (41 bytes). The opening applies from that log size
+// on. An empty Row has no versions.
 type Row []byte
 
 const versionSize = 8 + openingSize
 
-// At returns the subject's opening in the map of the first logSize leaves. It is the zero Opening if the subject had no leaf yet.
-// The row must still have that version: see WithOpening.
+// At returns the subject's opening in the map of the first logSize leaves. The result is the zero Opening if the subject had no
+// leaf yet. The row must still hold the version for logSize: see WithOpening.
 func (r Row) At(logSize int64) Opening {
 	for ; len(r) >= versionSize; r = r[versionSize:] {
 		if r.size() <= logSize {

@@ -47,8 +47,8 @@ func TestParseTileAcceptsOnlyCanonicalPaths(t *testing.T) {
 }
 
 // Tile.ExistsAtSize reports whether a log contains all of a tile's hashes. Tiles are written as {level, index, width}. The test
-// uses the example log from C2SP tlog-tiles, which has 70,000 hashes at level 0 (273*256 + 112), 273 at level 1 (256 + 17), and
-// one at level 2.
+// uses the example log from C2SP tlog-tiles, which has three levels. It has 70,000 hashes at level 0 (273*256 + 112), 273 at
+// level 1 (256 + 17), and one at level 2.
 func TestTileExistsOnlyIfLogContainsAllItsHashes(t *testing.T) {
 	t.Parallel()
 	cases := map[Tile]bool{

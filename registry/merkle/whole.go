@@ -52,7 +52,7 @@ func (s *slab[T]) add(item T) link {
 
 func (m *InMemoryMap[T]) Len() int { return int(m.subjects.n) }
 
-// Edit returns pointers to a subject's opening and extra data, which the caller may modify until it calls Root. For a new
+// Edit returns pointers to a subject's opening and extra data. The caller may modify both values until it calls Root. For a new
 // subject, both values are zero, and the caller must set the opening.
 func (m *InMemoryMap[T]) Edit(k Key) (*Opening, *T) {
 	if m.Len() == 0 {

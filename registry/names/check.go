@@ -65,8 +65,8 @@ func Check(name string) error {
 // other than names.
 func CheckText(text string) error { return check(text, space) }
 
-// check rejects each character whose kind is lower than the argument "from", with two exceptions: it accepts single spaces inside
-// the text, and joiners that affect rendering.
+// check rejects each character whose kind is lower than the argument "from". There are two exceptions: single spaces inside the
+// text, and joiners that affect rendering.
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {

@@ -70,8 +70,8 @@ func (f forms) separate(dst []rune, c rune) []rune {
 	return dst
 }
 
-// compose combines each letter with the marks that follow it. It leaves a mark separate if another mark with the same sort order
-// stands between that mark and the letter.
+// compose combines each letter with the marks that follow it. A mark stays separate if an uncombined mark with the same sort
+// order comes between it and the letter.
 func (f forms) compose(apart []rune) string {
 	out := make([]rune, 0, len(apart))
 	base := -1
@@ -104,8 +104,8 @@ var folding = sync.OnceValue(func() map[rune]string {
 	return m
 })
 
-// FoldForSearch returns the form of a name that searches compare. It has no capitals or accents, and only plain dashes and quotation
-// marks, so "lodz" finds "Łódź". Registries store this form in their index: see the package comment.
+// FoldForSearch converts a name to the form that is used in searches. That form has no capitals or accents, and only plain dashes
+// and quotation marks, so "lodz" finds "Łódź". Registries store this form in their index: see the package comment.
 func FoldForSearch(name string) string {
 	m := folding()
 	var b strings.Builder

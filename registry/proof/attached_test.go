@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// FuzzDetach parses the body of an arrival: a signed statement with a proof bundle attached. Anybody can post one, so
-// any input must parse or fail as invalid or too large.
+// FuzzDetach parses the body of an arrival: a signed statement with a proof bundle attached. Anybody can post one, so every input
+// must either parse, or fail with the kind Invalid or TooLarge.
 func FuzzDetach(f *testing.F) {
 	// The seed is a well-formed arrival of Alice's passport, built from an in-memory registry.
 	r := rogue.New()

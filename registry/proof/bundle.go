@@ -186,8 +186,8 @@ func Join(firstPage, secondPage *Bundle) (*Bundle, error) {
 	return &joined, nil
 }
 
-// Limits on the pages and total bytes that a client accepts for one history. They suffice for a typical passport that has used
-// its full default quota every day for ten years.
+// Limits on the pages and total bytes that a client accepts for one history. They suffice for a typical passport, even if it has
+// used its full default quota every day for ten years.
 const (
 	MaxPages      = 1024
 	MaxPagesBytes = 256 << 20

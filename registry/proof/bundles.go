@@ -23,9 +23,9 @@ func (b *Bundle) Part() []byte {
 	return text
 }
 
-// WithPart reassembles a record's bundle from recordPartJSON, the output of Part. The receiver must be the policy's bundle. The
-// result includes the policy only if the record has entries to validate. The same rule applies to a bundle that is requested for
-// a single record. The error's kind is Unverifiable.
+// WithPart reassembles a record's bundle from recordPartJSON, which must be the output of Part. The receiver must be the policy's
+// bundle. The result includes the policy only if the record has entries to validate. In this respect it matches a bundle that was
+// requested for a single record. The error's kind is Unverifiable.
 func (b *Bundle) WithPart(recordPartJSON []byte) (*Bundle, error) {
 	var p part
 	if len(recordPartJSON) > MaxBundle || jws.DecodeJSON(recordPartJSON, &p) != nil || p.Record == nil {

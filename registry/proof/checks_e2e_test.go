@@ -22,9 +22,9 @@ import (
 	"testing"
 )
 
-// This file tests that each of the verifier's checks is needed to reject some test vector. A check is a condition that leads to
-// an error, or one operand of "||" in such a condition. The test compiles the package once, with each check wrapped in a call of
-// checkFails.
+// This file tests that the test vectors cover the verifier: for each check, some vector must need that check in order to be
+// rejected. A check is a condition that leads to an error, or one operand of "||" in such a condition. The test compiles the
+// package once, with each check wrapped in a call of checkFails.
 
 const (
 	instrumentedVariable = "PROOF_INSTRUMENTED"

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// WithWitnessesOf returns a Trust for t's logs that requires the quorums of both Trusts. If both list the same witness key, the
-// witness's name and URL are taken from t.
+// WithWitnessesOf returns a Trust with the same logs as t. The result requires both t's quorum and other's quorum. If t and other
+// list the same witness key, the witness's name and URL are taken from t.
 func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both := *t
 	both.witnesses = slices.Clone(t.witnesses)

@@ -7,11 +7,12 @@
 //
 // # What a bundle proves
 //
-// A bundle covers one subject of a country's log, usually a record. As of a seal at most [MaxAge] old, it proves that:
+// A bundle covers one subject of a country's log, usually a record. It describes the log at a seal that is at most [MaxAge] old.
+// The bundle proves that:
 //
 //   - the log holds exactly these entries for the record, or none, so not even the latest change is missing;
 //   - each entry obeys the rules in registry/DESIGN.md, and together they produce the returned record;
-//   - each strand comes with its provider's latest statement, and whether that statement is still valid;
+//   - each strand comes with its provider's latest statement, and the validity of that statement is reported correctly;
 //   - each provider has the returned status and, if the client knows its history, the returned endpoints;
 //   - a quorum of witnesses has seen the same log.
 //
@@ -27,7 +28,7 @@
 // # Reusing earlier results
 //
 // A client that keeps each verified [Subject] downloads less and detects more. The client passes those subjects to Verify as
-// [Known], and requests only the entries after [Subject.From]. A bundle then holds only the record's new entries, if any.
-// Verify also detects a registry that retracts what it proved earlier. To return a strand's endpoints, Verify needs the provider's
-// history. If Verify withholds a strand as [ProviderUnproved], verify the provider's bundle first.
+// [Known], and requests only the entries after [Subject.From]. A bundle then holds only the record's new entries, if any. Verify
+// also detects if a registry retracts something that it proved earlier. To return a strand's endpoints, Verify needs the
+// provider's history. If Verify withholds a strand as [ProviderUnproved], verify the provider's bundle first.
 package proof

@@ -18,8 +18,8 @@ import (
 
 const day registry.Millis = 24 * 3600 * 1000
 
-// verifyArgs holds the inputs to Verify. It starts out with a valid bundle for Alice's passport and its strand, which each test
-// case then tampers with.
+// verifyArgs holds the inputs to Verify. It starts out with a valid bundle for Alice's passport and its strand. Each test case
+// then tampers with these inputs.
 type verifyArgs struct {
 	*scene
 	b     *Bundle

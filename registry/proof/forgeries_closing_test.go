@@ -6,8 +6,8 @@ import (
 	"github.com/transparency-dev/formats/log"
 )
 
-// closingForgeries tamper with a closing: the source registry's proof of a move. Each fails one of the log and policy checks,
-// which step 24 of FORMAT.md also applies to closings.
+// closingForgeries tamper with a closing, which is the source registry's proof of a move. Step 24 of FORMAT.md applies the log
+// and policy checks to closings too. Each forgery fails one of those checks.
 var closingForgeries = map[string]forgery{
 	"a closing with extra data in the proof of its seal": {24, inClosing(func(q *verifyArgs) {
 		q.b.Log = strings.Replace(q.b.Log, "index", "extra AAAA\nindex", 1)

@@ -79,8 +79,8 @@ type pathStep struct {
 	aside merkle.Hash
 }
 
-// proveInForgedMap computes the root of a forged map, in which the given path leads to Alice's passport with the opening o. It
-// then seals that root and builds the bundle.
+// proveInForgedMap forges a map in which Alice's passport has the given path and the opening o. It seals the root of that map,
+// and builds the bundle.
 func (q *verifyArgs) proveInForgedMap(o merkle.Opening, path ...pathStep) {
 	k := recordKey(q.alice)
 	value := o.Value()

@@ -13,7 +13,8 @@ import (
 //
 // In the scene, Alice's passport has 4 entries: a create, an update, a theft and its recovery. Her provider, the vault, has 3: a
 // create, the status "pending" and its accreditation. The cosigners are two witnesses and an auditor, and the quorum "both" needs
-// the auditor and one witness. Verify tolerates five minutes of skew, so the cases exceed that with six minutes.
+// the auditor and one witness. Verify tolerates five minutes of clock skew, so the cases that must exceed this limit use six
+// minutes.
 type forgery struct {
 	// step is the number of the check that the forgery violates. See "What a reader checks" in FORMAT.md.
 	step     int

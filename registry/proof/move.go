@@ -147,8 +147,8 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 // history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn returns a map with an entry for each country from which the passport has completed a move. The value is the timeline
-// number that the country had when it last closed the passport. The map is never nil, and belongs to the caller.
+// ClosedIn returns a map with an entry for each country from which the passport has completed a move. The value is the country's
+// timeline number at its most recent closing of the passport. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	numbers := map[registry.Country]uint64{}
 	maps.Copy(numbers, s.closedIn)

@@ -43,8 +43,8 @@ func (v *verifier) policy(h *History) error {
 	return nil
 }
 
-// applyPolicy validates one policy entry. A log's first policy can have any version, and its predecessors are not in the log, so
-// its signer cannot be checked.
+// applyPolicy validates one policy entry. A log's first policy can have any version. The signer of that policy cannot be checked,
+// because the earlier policies are not in the log.
 func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 	p, err := registry.ParseSignedPolicy([]byte(e.JWS))
 	if err != nil {
@@ -98,8 +98,8 @@ func (ps policies) at(t registry.Millis) policyInForce {
 	return merged
 }
 
-// checkIat rejects an iat that lies too far after the entry's time t. It cannot reject an iat as too old, because the registry
-// compared the iat with the leader's clock, which the log does not record.
+// checkIat rejects an iat that lies too far after the entry's time t. It cannot tell whether an iat is too old. The registry
+// checked that against the leader's clock, and the log does not record that clock.
 func (p *policyInForce) checkIat(iat int64, t registry.Millis) error {
 	if ahead := iat - t.Unix(); ahead > p.MaxClockSkew && !p.first {
 		return wrong("iat is %d s after the entry: expected at most %d", ahead, p.MaxClockSkew)

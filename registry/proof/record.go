@@ -52,8 +52,8 @@ func (v *verifier) record(h *History) (*Subject, error) {
 	return s, nil
 }
 
-// checkErased checks that an erased record has no entries, and has enough leaves to include a deactivation. Nothing more can be
-// verified once the entries are gone.
+// checkErased checks that an erased record has no entries, and that its leaf count is high enough to include a deactivation.
+// Nothing more can be verified once the entries are gone.
 func checkErased(h *History, s, before *Subject) error {
 	least := uint64(3) // create, deactivate, erase
 	if before != nil {

@@ -35,8 +35,8 @@ type Checkpoint struct {
 	Note  string
 	Epoch uint64 // timeline number
 
-	// Time is the time at which the proved facts are known to be true. It is the earlier of two times: the seal's, and that of
-	// the cosignature that completed the quorum.
+	// Time is the time at which the proved facts are known to be true. It is the seal's time, or the time of the cosignature that
+	// completed the quorum, whichever is earlier.
 	Time time.Time
 	// Quorum names the witness or group in the trust file that cosigned. It is "none" if no cosignature was required.
 	Quorum string
@@ -166,8 +166,9 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 	return nil
 }
 
-// complete returns the time of the cosignature that completed the quorum, or zero if no quorum is required. It ignores
-// cosignatures more than MaxSkew from the seal's time, because they could make an old seal look new.
+// complete returns the time of the cosignature that completed the quorum, or zero if no quorum is required. It ignores a
+// cosignature whose time differs from the seal's by more than MaxSkew, because such a cosignature could make an old seal look
+// new.
 func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, error) {
 	if t.quorum == none {
 		return time.Time{}, nil

@@ -44,7 +44,7 @@ type Status struct {
 
 // Remembered rebuilds a Subject for a client that stored only the verified opening. logOrigin names the log that proved the
 // opening, and is empty if that log has ended. lastComplete is the client's last complete Subject for the same key and log, or
-// nil. That Subject can be older than the opening.
+// nil. lastComplete can be older than the opening.
 func Remembered(k merkle.Key, verified merkle.Opening, logOrigin string, lastComplete *Subject) *Subject {
 	if lastComplete != nil && (lastComplete.Opening == verified || lastComplete.Opening.Count > verified.Count) {
 		return lastComplete
@@ -52,8 +52,8 @@ func Remembered(k merkle.Key, verified merkle.Opening, logOrigin string, lastCom
 	return &Subject{Key: k, Opening: verified, origin: logOrigin, older: lastComplete.full()}
 }
 
-// From returns the number of leaves that the client has already replayed. The client sends it as the "from" parameter of its next
-// request. s can be nil.
+// From returns the number of leaves that the client has already replayed. The client sends this number as the "from" parameter of
+// its next request. s can be nil.
 func (s *Subject) From() (replayedLeaves uint64) {
 	s = s.full()
 	if s == nil {
@@ -139,8 +139,8 @@ func (s *Subject) OrgStatus() registry.OrgStatus {
 	return ""
 }
 
-// History returns a record's history, which the caller must clone before modifying. It is nil if the record is erased or absent,
-// or if only its opening was verified.
+// History returns a record's history. The caller must clone the history before modifying it. The result is nil if the record is
+// erased or absent, or if only the record's opening was verified.
 func (s *Subject) History() *registry.Replay { return s.history }
 
 // Extends reports whether the subject's log entries provably begin with the entries that an earlier opening commits to. If s has

@@ -60,9 +60,9 @@ const none = "none"
 // and its message identifies the offending line, if any.
 func ParseTrust(trustFile []byte) (*Trust, error) { return parseTrust(trustFile, false) }
 
-// ParseLogs is like ParseTrust, but reads a witness's trust file, which may list logs that do not belong to a registry. It
-// accepts any origin, any file size and all key types of C2SP tlog-checkpoint. The quorum line is optional, but without it Verify
-// rejects every bundle.
+// ParseLogs is like ParseTrust, but reads a witness's trust file. Such a file may list logs that do not belong to a registry.
+// ParseLogs accepts any origin, any file size and all key types of C2SP tlog-checkpoint. The quorum line is optional, but without
+// it Verify rejects every bundle.
 func ParseLogs(witnessTrustFile []byte) (*Trust, error) { return parseTrust(witnessTrustFile, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {
@@ -118,8 +118,8 @@ func TrustOnly(logVerifierKey string) ([]byte, error) {
 	return text, err
 }
 
-// VerifierKey returns key as a note verifier key for the log with this origin, the form used in trust files and policies.
-// The error's kind is Invalid.
+// VerifierKey formats a key as a note verifier key for the log with this origin. Trust files and policies use this format. The
+// error's kind is Invalid.
 func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	public := key.Ed25519()
 	if public == nil {
@@ -265,10 +265,10 @@ func (p *trustParser) witness(name, key, url string) error {
 	return nil
 }
 
-// first returns an error if a public key appeared on an earlier line, even under another name. A repeated key would let one
-// witness count twice, or a log be its own witness. As an exception, a registry may keep its key across a restore. The "log"
-// argument is the registry's origin without the timeline number, or "" for a witness. The caller must have checked the key's
-// syntax.
+// The method "first" returns an error if a public key appeared on an earlier line, even under another name. With a repeated key,
+// one witness could count twice, or a log could be its own witness. As an exception, a registry may keep its key across a
+// restore. The "log" argument is the registry's origin without the timeline number, or "" for a witness. The caller must have
+// checked the key's syntax.
 func (p *trustParser) first(key, log string) error {
 	name, rest, _ := strings.Cut(key, "+")
 	hash, encoded, _ := strings.Cut(rest, "+")

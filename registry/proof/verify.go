@@ -45,8 +45,8 @@ func (a *Answer) Subjects() iter.Seq[*Subject] { return maps.Values(a.subjects) 
 func (a *Answer) Record(id registry.ID) *Subject { return a.subjects[merkle.RecordKey(string(id))] }
 
 // Verify checks a whole bundle, and returns the facts that it proves. Those facts were true at most MaxAge before now. Verify
-// follows the steps of "What a reader checks" in registry/FORMAT.md, except the last: the caller must check that b.Record.ID is
-// the requested identifier. The argument "known" can be nil. Verify does no I/O and has no side effects.
+// follows the steps of "What a reader checks" in registry/FORMAT.md, except the last. The caller must do that step, by checking
+// that b.Record.ID is the requested identifier. The argument "known" can be nil. Verify does no I/O and has no side effects.
 //
 // The error's kind is Unverifiable, and its message describes the first problem found.
 func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
@@ -56,8 +56,8 @@ func Verify(b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error
 // VerifyAt is like Verify, for a client that has already verified which country a passport moved to. The "home" function returns
 // that country.
 //
-// VerifyAt accepts two more proofs from that country: that the passport was erased, and that it moved again and was purged.
-// Verify rejects both proofs, because they contain no history to show that the passport ever lived in that country.
+// VerifyAt also accepts that country's proof that the passport was erased, or that the passport moved again and was purged.
+// Verify rejects such proofs, because they contain no history to show that the passport ever lived in that country.
 func VerifyAt(home registry.Home, b *Bundle, trust *Trust, known Known, now time.Time) (*Answer, error) {
 	return NewVerifier(b.Sealed(), trust).VerifyAt(home, b, known, now)
 }
@@ -170,7 +170,7 @@ func (v *verifier) all(b *Bundle) error {
 }
 
 // setPolicyInForce makes a record's history use the current policy instead of the policy that applied to its last entry. This is
-// needed because a longer recovery window also covers earlier changes.
+// needed because, when a new policy lengthens the recovery window, the longer window also applies to earlier changes.
 func (v *verifier) setPolicyInForce(s *Subject) {
 	if s.history == nil || v.policies == nil {
 		return

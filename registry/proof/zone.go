@@ -68,8 +68,8 @@ const (
 	formerLogWord = "#dcann-former-log"
 )
 
-// FormerLogLine returns the trust file line for a former log, which is trusted only to prove that a passport left its country.
-// logVerifierKey is a note verifier key.
+// FormerLogLine returns the trust file line for a former log. Such a log is trusted only to prove that a passport left the log's
+// country. logVerifierKey is a note verifier key.
 func FormerLogLine(logVerifierKey string) string { return formerLogWord + " " + logVerifierKey + "\n" }
 
 func (p *trustParser) formerLog(words []string) error {
@@ -109,8 +109,8 @@ func (p *trustParser) completeFormerLogs() error {
 	return nil
 }
 
-// SuccessorLine returns the trust file line that assigns a log to a new operator. accreditationKey is that operator's key.
-// The line lets that key sign one policy, even though the previous policy does not list it.
+// SuccessorLine returns the trust file line that assigns a log to a new operator. accreditationKey is that operator's key. The
+// line lets that key sign one policy, even though the previous policy does not list the key.
 func SuccessorLine(origin string, accreditationKey jws.Multikey) string {
 	return fmt.Sprintf("%s %s %s\n", successorWord, origin, accreditationKey)
 }

@@ -28,8 +28,8 @@ func LacksHistory(record *proof.Subject) bool {
 	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
 }
 
-// Check compares the mark with its record, as proved in a later timeline of the same country. It returns what must still be
-// signed again. LacksHistory(record) must be false.
+// Check compares the mark with the record's current state, and returns what must still be signed again. The argument "record"
+// must have been proved in a later timeline of the same country. LacksHistory(record) must be false.
 func (m Mark) Check(record *proof.Subject) NeededRepairs {
 	was := m.Status.Record()
 	switch {
@@ -130,8 +130,8 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 }
 
 // byOwner reports whether the record's owner signed op. The mark's strongest key always counts as the owner. Any other signer
-// counts if one of the records "base" and op.Record has the same keys as the mark, and lists the signer as a rotation key. If the
-// mark ends with a deactivation or a transfer, such a signer counts only if op repeats that act.
+// must be a rotation key in a record that has the same keys as the mark. That record can be either "base" or op.Record. If the
+// mark ends with a deactivation or a transfer, such a signer counts as the owner only if op repeats that act.
 func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	if digestOf(op.Signer) == m.operation.Strongest {
 		return true

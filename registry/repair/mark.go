@@ -1,7 +1,8 @@
 // Package repair decides whether restoring a registry from a backup has lost a change to a record, and whether the right party
 // has signed the change again. Resolvers, gates and the command-line wallet share this rule.
 //
-// A client stores a Mark for each record that it has verified. When it gets a proof from a later timeline, it calls Mark.Check.
+// A client stores a Mark for each record that it has verified. When the client gets a proof from a later timeline, it calls
+// Mark.Check.
 package repair
 
 import (
@@ -97,9 +98,8 @@ func statusOf(history *registry.Replay) statusMark {
 	return statusMark{Content: digestOf(fmt.Append(nil, a.Status, a.Seq)), Iat: a.Iat, Epoch: a.Epoch}
 }
 
-// ForDestinationCountry converts m into a mark for checking the record in any country that the record has since moved to. The
-// result keeps only the latest operation, and drops the entry count, because each country counts its own entries. ok is false if
-// m has no operation.
+// ForDestinationCountry adapts m for use after the record has moved to any other country. The result keeps only the latest
+// operation. It drops the entry count, because each country counts its own entries. ok is false if m has no operation.
 func (m Mark) ForDestinationCountry() (_ Mark, ok bool) {
 	abroad := Mark{Opening: arrival, operation: m.operation}
 	abroad.operation.Leaving = false

@@ -48,8 +48,8 @@ var compiled = sync.OnceValue(func() map[string]schema {
 	return byName
 })
 
-// Check returns nil if recordJSON is a valid record. Otherwise the error names the invalid member and its expected form, and
-// never quotes the record's content.
+// Check returns nil if recordJSON is a valid record. Otherwise the error names the invalid member and its expected form. The
+// error never quotes the record's content.
 func (s Shape) Check(recordJSON []byte) error {
 	_, err := s.Month(recordJSON)
 	return err

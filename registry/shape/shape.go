@@ -1,7 +1,7 @@
 // Package shape defines the formats of the records in a vault (apps/FORMAT.md, "Shapes").
 //
 // A shape is a JSON Schema for one record, together with the data class of the strands that hold such records. A file has one
-// record per line, and a name such as purchase/2026-03.amazon.ndjson. Writers call Shape.Check, and readers call Shape.Lines.
+// record per line. A typical file name is purchase/2026-03.amazon.ndjson. Writers call Shape.Check, and readers call Shape.Lines.
 // Gates do not interpret shapes: they filter by file name alone, with grant.Permission.Shows.
 package shape
 

@@ -66,9 +66,10 @@ type Signature struct {
 
 var signatureLine = regexp.MustCompile(`^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$`)
 
-// CutSignature splits a file into its record lines and its signature, which is nil if the file is unsigned. The "passport"
-// argument identifies the holder whose vault stores the file. If the signature is malformed, or was made for other lines, another
-// passport or another shape, CutSignature returns the lines and an error with the reason FalseSignature.
+// CutSignature splits a file into its record lines and its signature. The signature is nil if the file is unsigned. The
+// "passport" argument identifies the holder whose vault stores the file. A signature is false if it is malformed, or was made for
+// other lines, another passport or another shape. CutSignature then returns the lines, and an error with the reason
+// FalseSignature.
 func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
 	trimmed := bytes.TrimRight(file, " \t\r\n")
 	start := bytes.LastIndexByte(trimmed, '\n') + 1

@@ -39,8 +39,8 @@ func TestDocumentedSignedFileIsReproducible(t *testing.T) {
 	}
 }
 
-// Each vector changes the signed example file or the facts about its signer. Members that it leaves out keep their
-// valid defaults. The JavaScript client runs the same vectors.
+// Each vector changes the signed example file or the facts about its signer. A member that a vector leaves out keeps its valid
+// default. The JavaScript client runs the same vectors.
 func TestSignatureVectors(t *testing.T) {
 	var cases []struct {
 		Name, Want              string

@@ -53,8 +53,8 @@ func Refused(err error) bool {
 	return reason != "" && reason != Unauthorised && !Temporary(err)
 }
 
-// unanswered sets err's cause to "outcome-unknown" if r is a write that the gate may have carried out. There are two such cases:
-// the request was sent and the gate did not respond, or the gate returned a server error that names no cause.
+// unanswered sets err's cause to "outcome-unknown" if r is a write that the gate may have carried out. That is the case if the
+// request was sent and the gate did not respond. It is also the case if the gate returned a server error that names no cause.
 func unanswered(r *http.Request, err error) error {
 	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
 	e, ok := errors.AsType[*grant.Error](err)
@@ -69,8 +69,8 @@ func unanswered(r *http.Request, err error) error {
 }
 
 // CheckAnswer returns nil if the response to r came from the gate itself, whatever its status. For any other response, it closes
-// the body and returns an error. The error's reason is Unreachable, or RateLimited or TooLarge if a proxy enforced such a limit.
-// Session's methods already call CheckAnswer.
+// the body and returns an error. The error's reason is normally Unreachable. If a proxy enforced a rate limit or a size limit,
+// the reason is RateLimited or TooLarge. Session's methods already call CheckAnswer.
 func (g *Gate) CheckAnswer(r *http.Request, response *http.Response) error {
 	own := hasDcannGateHeader(response.Header)
 	switch {
@@ -163,8 +163,8 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 		return Problem{}, hasDcannGateHeader(answer.Header)
 	}
 
-	// The reasons "revoked" and "expired" make a company delete data, so accept them only with the gate's headers. An API gateway
-	// in front of the gate may use the same words about the gateway's own credentials.
+	// The reasons "revoked" and "expired" make a company delete data, so accept them only if the response has the gate's headers.
+	// A proxy in front of the gate may use the same words to reject its own API credentials.
 	if isEnding(p.Reason) {
 		return p, hasGateHeaders(answer.Header)
 	}

@@ -102,7 +102,7 @@ type Detail struct {
 	Locations []string       `json:"locations"` // URLs of strands; each ends in "/"
 
 	// Classes maps each location to its strand's data classes, so that a client can tell which strand serves which shape or
-	// class. It is set for a grant with shapes or with several classes.
+	// class. Classes is set for a grant with shapes or with several classes.
 	Classes map[string][]string `json:"dcann_classes,omitempty"`
 }
 
@@ -121,8 +121,8 @@ type PlaceRequest struct {
 	Arrived bool   `json:"arrived,omitzero"` // the move into this folder is finished
 }
 
-// CopiedFiles lists files in a folder. A wallet posts it to ask the gate to delete the files that a move has copied. The response
-// has the same type, and lists the files that the gate deleted.
+// CopiedFiles lists files in a folder. After copying files to a new vault, a wallet posts this list to ask the old gate to delete
+// them. The response has the same type, and lists the files that the gate deleted.
 type CopiedFiles struct {
 	Path  string   `json:"path"` // the folder's path
 	Names []string `json:"names"`
@@ -168,8 +168,8 @@ type Place struct {
 	ID    string `json:"id"`
 	Path  string `json:"path"`
 	State string `json:"state"`
-	// Disclosure is set only in a Holder. It is the disclosure that the passport's record lists. If the record lists none, it is
-	// the newest disclosure.
+	// Disclosure is set only if the Place is part of a Holder. It is the strand's disclosure that the passport's record lists. If
+	// the record lists none, Disclosure is the newest one.
 	Disclosure string `json:"disclosure,omitzero"`
 
 	// These fields hold the state of a move. From stays set after the move, so that each of the holder's devices can find the old
@@ -237,8 +237,8 @@ type Listing struct {
 	Items []Item `json:"items"`
 	Next  string `json:"next,omitzero"`
 
-	// Omitted counts the upstream's entries whose names the gate cannot serve. It is set to 1 for a folder that the upstream
-	// lists but does not serve.
+	// Omitted counts the upstream's entries whose names the gate cannot serve. If the upstream lists a folder but does not serve
+	// it, that folder's listing is empty, and Omitted is 1.
 	Omitted int `json:"omitted,omitzero"`
 }
 

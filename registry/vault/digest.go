@@ -43,9 +43,9 @@ func ParseDigest(h http.Header) (sum []byte, err error) {
 	return sum, nil
 }
 
-// CheckBody wraps the body of a GET response so that it is checked against HeaderDigest. On a mismatch, the last read fails with
-// Damaged instead of returning the final bytes. Partial responses and those without a digest are not checked. The given name
-// identifies the file in the error.
+// CheckBody wraps the body of a GET response so that the content is checked against HeaderDigest as it is read. On a mismatch,
+// the last read fails with Damaged instead of returning the final bytes. Partial responses and those without a digest are not
+// checked. The given name identifies the file in the error.
 func CheckBody(response *http.Response, fileName string) {
 	want, err := ParseDigest(response.Header)
 	whole := response.StatusCode == http.StatusOK && response.Header.Get("Content-Encoding") == ""

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// download opens the file at route. If the connection breaks, the body tries to resume for up to ResumeFor. The content is
-// checked against the file's digest. The given name identifies the file in errors.
+// download opens the file at the given route. If the connection breaks, reads of the response body try to resume the download for
+// up to ResumeFor. The content is checked against the file's digest. The given name identifies the file in errors.
 func (s *Session) download(ctx context.Context, route, name string) (*http.Response, error) {
 	answer, err := s.send(ctx, http.MethodGet, route, nil, nil)
 	if err != nil {

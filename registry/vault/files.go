@@ -27,11 +27,11 @@ type Upload struct {
 
 	// SHA256 is the optional hexadecimal digest of Body. A gate with FeatureDigests rejects a mismatch with Damaged.
 	SHA256 string
-	// Modified is the modification time to show in listings, in whole seconds, if the gate has FeatureTimes. The default is the
-	// current time. Append ignores it.
+	// Modified is the modification time to show in listings, in whole seconds. The default is the current time. The field has an
+	// effect only if the gate has FeatureTimes, and Append ignores it.
 	Modified time.Time
-	// Exact makes Put match the name byte for byte. Without it, Put also replaces a file whose name differs only in Unicode
-	// normalisation. Set it when copying a folder, which may have files under both spellings.
+	// Exact makes Put match the name byte for byte. By default, Put also replaces a file whose name differs only in Unicode
+	// normalisation. Set Exact when copying a folder, because the folder may have files under both spellings.
 	Exact bool
 
 	// Shape and Month describe the records that Append adds, such as "purchase" and "2026-03". A grant with shapes requires both.
@@ -129,8 +129,8 @@ func (s *Session) Put(ctx context.Context, strandPath, fileName string, u Upload
 	})
 }
 
-// Append adds a file to the folder at strandPath, under a grant. The receipt has the name that the gate chose. The receipt's
-// signature is not verified.
+// Append uses a grant to add a file to the folder at strandPath. The gate chooses the file's name, and states it in the receipt.
+// The receipt's signature is not verified.
 func (s *Session) Append(ctx context.Context, strandPath string, u Upload) (*grant.Receipt, error) {
 	to, err := route(strandPath, "", true)
 	if err != nil {

@@ -47,9 +47,9 @@ func (g *Gate) CheckSize(fileBytes int64) error {
 	return nil
 }
 
-// Discover returns a client for a provider's gate. The record must be the provider's verified record, and is the only source of
-// the issuer and token URLs. Anybody can register someone else's URL, so the gate's metadata must also name this provider. A
-// company should first check that the provider is active.
+// Discover returns a client for a provider's gate. The argument "record" must be the provider's verified record. Discover takes
+// the issuer and token URLs only from that record. Anybody can register someone else's URL, so the gate's metadata must also name
+// this provider. A company should first check that the provider is active.
 //
 // The provider chooses the address, so the transport should come from package federation/fetch. Redirects are never followed.
 func Discover(ctx context.Context, provider registry.ID, record *registry.Record, transport http.RoundTripper) (*Gate, error) {

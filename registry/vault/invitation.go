@@ -12,7 +12,7 @@ import (
 )
 
 // An invitation can include folders that already hold the customer's files. The code of such an invitation has the form
-// SECRET@PROVIDER, so that a wallet sends the code only to that provider's vault. The wallet redeems it at PathInvitation
+// SECRET@PROVIDER, so that a wallet sends the code only to that provider's vault. The wallet redeems the code at PathInvitation
 // (apps/FORMAT.md, "An invitation with folders").
 
 // Redemption is the body of a POST to PathInvitation.

@@ -16,8 +16,8 @@ func (s *Session) Move(ctx context.Context, strandID string, step PlaceRequest) 
 	return s.putPlace(ctx, strandID, step)
 }
 
-// DeleteMoved is like DeletePlace, for the old folder at the end of a move. A gate with FeatureByName deletes only the named
-// files, and leaves any others in its storage. Other gates delete the whole folder. DeleteMoved is idempotent.
+// DeleteMoved is like DeletePlace, but is used on the old folder at the end of a move. A gate with FeatureByName deletes only the
+// named files, and leaves any others in its storage. Other gates delete the whole folder. DeleteMoved is idempotent.
 func (s *Session) DeleteMoved(ctx context.Context, strandID, strandPath string, copiedFiles []string, copied Copied) error {
 	if !s.Gate.Has(FeatureByName) {
 		copiedFiles = nil
@@ -47,8 +47,8 @@ func (s *Session) Places(ctx context.Context) ([]Place, error) {
 	return page.Places, err
 }
 
-// GetDeleted opens the deleted file with this ID, even if its folder was deleted too. The caller must close the response body,
-// which is checked as in Get.
+// GetDeleted opens the deleted file with this ID, even if its folder was deleted too. The caller must close the response body.
+// Damage to the file is detected as in Get.
 func (s *Session) GetDeleted(ctx context.Context, deletedFileID string) (*http.Response, error) {
 	return s.download(ctx, PathDeleted+"/"+url.PathEscape(deletedFileID), "version "+deletedFileID)
 }

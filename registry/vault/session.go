@@ -28,8 +28,9 @@ type Session struct {
 	// read fails with Unavailable. Zero disables resuming. Set it before the first call.
 	ResumeFor time.Duration
 
-	// StoredGrant is an optional JWT: the grant that the scope names, or one of that grant's predecessors at this provider. The
-	// JWT lets a gate report that the grant has ended, even if a restore has lost the grant. Set the field before the first call.
+	// StoredGrant is optional. It is the JWT of the scope's grant, or of a predecessor of that grant at this provider. With the
+	// JWT, a gate can report that the grant has ended, even if the gate lost the grant in a restore. Set the field before the
+	// first call.
 	StoredGrant string
 
 	by    grant.Signer
@@ -144,8 +145,8 @@ func (s *Session) Place(ctx context.Context, strandID, invitation string) (Place
 	return s.putPlace(ctx, strandID, PlaceRequest{Invitation: invitation})
 }
 
-// Disclose sends the gate a strand's disclosure for the folder with this ID. When adding a strand, call it after the passport's
-// update has been proved. When editing a strand, call it both before and after the update.
+// Disclose sends the gate a strand's disclosure for the folder with this ID. When adding a strand, call Disclose after the
+// passport's update has been proved. When editing a strand, call Disclose both before and after the update.
 func (s *Session) Disclose(ctx context.Context, strandID, disclosure string) (Place, error) {
 	return s.putPlace(ctx, strandID, PlaceRequest{Disclosure: disclosure})
 }
@@ -217,8 +218,8 @@ func (s *Session) Deposit(ctx context.Context, g *grant.Grant) (*grant.Receipt, 
 	return s.receiptOf(r, g.Name, func(e grant.Event) bool { return e == grant.EventGranted })
 }
 
-// Revoke permanently ends a grant, on behalf of its holder or its company. It is idempotent. The receipt's signature is not
-// verified, and its event is "replaced" if the grant had already been replaced.
+// Revoke permanently ends a grant, on behalf of its holder or its company. It is idempotent. If the grant had already been
+// replaced, the receipt's event is "replaced". The receipt's signature is not verified.
 func (s *Session) Revoke(ctx context.Context, grantID grant.Name) (*grant.Receipt, error) {
 	return s.end(ctx, grantID, "")
 }

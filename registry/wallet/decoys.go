@@ -10,10 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// decoyHalf is the length in bytes of each half of a decoy. A decoy is 16 random bytes followed by 16 bytes of their HMAC, under
-// a secret derived from the holder's key. Without that key, a decoy looks like any other digest, and so hides how many strands a
-// record has. With the key, the holder can distinguish decoys from private strands, and can replace a decoy with a new strand. If
-// decoys could not be replaced, the list of digests could only grow.
+// decoyHalf is the length in bytes of each half of a decoy. A decoy is 16 random bytes followed by 16 bytes of their HMAC. The
+// HMAC's secret is derived from the holder's key. Without that key, a decoy looks like any other digest, which hides how many
+// strands a record has. With the key, the holder can distinguish decoys from private strands, and can replace a decoy with a new
+// strand. If decoys could not be replaced, the list of digests could only grow.
 const decoyHalf = 16
 
 type decoys struct{ secret [32]byte }
@@ -44,8 +44,8 @@ func (d decoys) made(digest registry.Digest) bool {
 	return hmac.Equal(d.tag(sum[:decoyHalf]), sum[decoyHalf:])
 }
 
-// insert adds a strand's digest to digests, in place of a decoy that d recognises. If there is none, it appends the digest, and
-// pads the list with decoys to 8, 16, 32 or 64 entries.
+// insert adds a strand's digest to digests, in place of a decoy that d recognises. If there is no such decoy, insert appends the
+// digest, and pads the list with decoys to 8, 16, 32 or 64 entries.
 func (d decoys) insert(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
 	placed := slices.Clone(digests)
 	if at := slices.IndexFunc(placed, d.made); at >= 0 {

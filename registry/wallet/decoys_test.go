@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Decoys pad a passport's list of digests, to hide how many strands it has. A wallet derives them from its key, so that it can
-// distinguish them from real strands. In these tests, a random registry.NewDecoy stands in for a real strand.
+// Decoys pad a passport's list of digests, to hide how many strands it has. A wallet derives its decoys from its key, so that it
+// can distinguish them from real strands. In these tests, a random registry.NewDecoy stands in for a real strand.
 
 func newDecoys(t *testing.T, alg jws.Algorithm) decoys {
 	t.Helper()
@@ -41,8 +41,8 @@ func TestDecoyIsRecognisedOnlyByItsCreator(t *testing.T) {
 	}
 }
 
-// insert replaces one of the key's own decoys with a strand's digest. A list starts with 8 digests, and doubles when no such
-// decoy is left.
+// insert puts a strand's digest in place of a decoy that was made with the same key. A list starts with 8 digests, and doubles
+// when no such decoy is left.
 func TestAddingStrandReplacesOnlyOwnDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)

@@ -14,12 +14,12 @@ import (
 )
 
 // A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. A restore can cause such a
-// rejection. The destination requires the passport's history to continue the entries that its log already has for the passport.
-// After a restore, the history may no longer match those entries.
+// rejection. The destination's log may already have entries for the passport, and the arriving history must then continue those
+// entries. After a restore, the history may no longer match those entries.
 
 // CheckDestination checks that the destination registry can accept the passport from the source, and returns an error of kind
-// Conflict if not. Call it before signing a transfer, as Move does. It allows a move to be repeated if the source lost that move
-// in a restore.
+// Conflict if not. Call it before signing a transfer, as Move does. If the source has lost a move in a restore, CheckDestination
+// allows repeating that move.
 //
 // The destination's proof is verified if the wallet trusts the destination's log. Otherwise the node's response is taken on
 // trust.
@@ -131,8 +131,9 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 }
 
 // erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased. An erasure
-// leaves no history to compare. The result is false if the passport had an earlier stay in that country, and the country's
-// registry has been restored since. In that case, the erased record may date from the earlier stay. The bundle "home" may be nil.
+// leaves no history to compare. The result is therefore false if the passport has lived in "to" before, and the registry of "to"
+// has been restored since that stay. In that case, the erased record may date from the earlier stay. The bundle "home" may be
+// nil.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false
@@ -147,7 +148,8 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 }
 
 // hasMove reports whether a passport's history includes the move that the source has closed. The history comes from "home", the
-// bundle from the passport's current country. If the closed move repeats a move that a restore lost, the lost move counts too.
+// bundle from the passport's current country. The source may have lost a move in a restore, and then closed the passport again.
+// In that case it is enough if the history includes the original move.
 func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
 		return true

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Dir is a wallet directory, which stores the data that its owner cannot recover from anywhere else. Only the owner can read its
-// files (mode 0600 in directories of 0700). They are plain text, and a copy of the directory is a backup.
+// Dir is a wallet directory. It stores the data that the user cannot recover from anywhere else. Only the owner can read the
+// files (mode 0600 in directories of 0700). The files are plain text, and a copy of the directory is a backup.
 //
 //	keys/NAME.pem              private keys by name
 //	strands/SUFFIX/ID.*.json   disclosures of private strands; SUFFIX is the last part of the record's identifier

@@ -7,14 +7,13 @@
 //	draft := wallet.Update(history)           // a copy of the current record, to be edited
 //	op, err := draft.Sign(key, time.Now())    // then c.Submit(ctx, op.Bytes())
 //
-// A Draft (draft.go) starts from Create, Update, Recover (recover.go), Deactivate or Erase. Its methods add and remove strands
-// among decoys (decoys.go), which hide how many strands there are. AddKey, RetireKey and RemoveKey edit the listed keys
-// (listedkeys.go).
+// A Draft (draft.go) starts from Create, Update, Recover (recover.go), Deactivate or Erase. Its methods add and remove strands.
+// Decoys (decoys.go) hide how many strands there are. AddKey, RetireKey and RemoveKey edit the listed keys (listedkeys.go).
 //
 // A Wallet (wallet.go) performs these steps safely: it resends requests that got no response (send.go), compares each proof with
 // the previous one (prove.go), and moves a passport to another country (mover.go).
 //
-// An Outbox (outbox.go) keeps a signed object until the registry has confirmed it, so that it can be resent after a crash or a
-// lost response. A Dir (dir.go) is a directory for irreplaceable data: named keys, the disclosures of private strands, and
+// An Outbox (outbox.go) keeps a signed object until the registry has confirmed it, so that the object can be resent after a crash
+// or a lost response. A Dir (dir.go) is a directory for irreplaceable data: named keys, the disclosures of private strands, and
 // outboxes. A Dir is optional, and keys can be files anywhere (keyfile.go).
 package wallet

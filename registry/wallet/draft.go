@@ -20,8 +20,8 @@ func Create(country registry.Country, record *registry.Record) *Draft {
 	return &Draft{Content: registry.Content{Act: registry.Create, Country: country, Record: record.Clone()}}
 }
 
-// Update returns a draft for the next update after history. Its Record is a copy of the current record, for the caller to edit.
-// The record must not be erased.
+// Update returns a draft for the next update of the record with this history. The draft's Record is a copy of the current record,
+// for the caller to edit. The record must not be erased.
 func Update(history *registry.Replay) *Draft {
 	d := follow(history, registry.Update)
 	d.Record = history.InForce().Clone()
@@ -56,8 +56,8 @@ func (d *Draft) Letter(key jws.Signer, now time.Time) (Letter, error) {
 	return Letter{ID: op.ID, Op: op.Name, Strand: d.strand, Object: string(op.Bytes())}, nil
 }
 
-// Pad adds a new passport's initial strands, and hides their number among decoys. The decoys are made with the given key, which
-// can later recognise them.
+// Pad adds a new passport's initial strands, and hides their number among decoys. The decoys are made with the given key. A
+// wallet with that key can later tell them from strands.
 func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	own, err := decoysOf(key)
 	if err != nil {

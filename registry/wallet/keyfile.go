@@ -27,8 +27,8 @@ func ReadKey(path string) (jws.PrivateKey, error) {
 	return key, nil
 }
 
-// ReadSecret reads a small secret file. Like ssh, it rejects a file that other users can access, because they could have copied
-// the key. The error is fs.ErrNotExist if the file is missing.
+// ReadSecret reads a small secret file. Like ssh, it rejects a file that other users can access, because those users could have
+// copied the secret. The error is fs.ErrNotExist if the file is missing.
 func ReadSecret(path string) ([]byte, error) {
 	f, err := hostfs.Open(path)
 	if err != nil {
@@ -51,8 +51,8 @@ func ReadSecret(path string) ([]byte, error) {
 	return text, nil
 }
 
-// CreateKey writes a key to a new file, as PKCS#8 in PEM with mode 0600. It never replaces a file, because
-// that could destroy the only key to a record; the error is then fs.ErrExist.
+// CreateKey writes a key to a new file, as PKCS#8 in PEM with mode 0600. It never replaces a file, because that could destroy a
+// record's only key. If the file exists, the error is fs.ErrExist.
 func CreateKey(path string, key jws.PrivateKey) error {
 	text, err := key.PEM()
 	if err != nil {

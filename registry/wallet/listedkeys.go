@@ -32,7 +32,8 @@ func AddKey(r *registry.Record, use registry.Use, keyID string, key jws.Multikey
 
 // KeyID returns the id to use for a key in the record r, given the operations that preceded r. If r already lists the key, the
 // result is the key's existing id. For a new key, the result is the first free "<use>-<n>" that no other key has ever had. Ids
-// must not be reused, because JWT libraries cache keys by id, and would reject the new key and accept the old one.
+// must not be reused, because JWT libraries cache keys by id. With a reused id, a library would reject the new key and accept the
+// old one.
 func KeyID(earlierOps []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
 	taken := TakenKeyIDs(earlierOps, key)
 	for _, listed := range r.Keys {
@@ -67,7 +68,7 @@ func TakenKeyIDs(pastOps []registry.Accepted, exceptKey jws.Multikey) map[string
 	return taken
 }
 
-// RemoveKey removes the key with this id from r, which invalidates the grants that it signed. The error's kind is Invalid if r
+// RemoveKey removes the key with this id from r. All grants signed with that key become invalid. The error's kind is Invalid if r
 // lists no such key.
 func RemoveKey(r *registry.Record, keyID string) error {
 	at, err := find(r, keyID)
@@ -77,9 +78,8 @@ func RemoveKey(r *registry.Record, keyID string) error {
 	return err
 }
 
-// RetireKey marks the key with this id as retired at a time in Unix seconds. Its earlier signatures stay
-// valid. If the key is retired already, its time does not change. The error's kind is Invalid if r lists no
-// such key.
+// RetireKey marks the key with this id as retired at the given time. The key's earlier signatures stay valid. If the key is
+// retired already, its retirement time does not change. The error's kind is Invalid if r lists no such key.
 func RetireKey(r *registry.Record, keyID string, unixSeconds int64) error {
 	i, err := find(r, keyID)
 	if err == nil && r.Keys[i].Retired == nil {

@@ -31,8 +31,9 @@ type Loss struct {
 	needs   repair.NeededRepairs
 }
 
-// lossIn compares a new proof with the saved proof. It returns nil unless the registry was restored between the two. It also
-// returns nil if the saved proof does not verify, because the lost changes then cannot be signed again.
+// lossIn compares a new proof with the saved proof. It can report a Loss only if the registry was restored between the two
+// proofs. The saved proof must also verify, because the lost changes cannot be signed again without it. In all other cases the
+// result is nil.
 func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 	kept := t.Kept.Proof
 	if kept == nil || kept.Country() != t.Bundle.Country() || kept.Seal.Epoch >= t.Answer.Epoch {
@@ -141,9 +142,9 @@ func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss compares a record's current proof with the record's newest proof in proofs/lost. It
-// fails with kind Conflict if clients that saw the lost proof will reject the record until the owner signs again. An unreadable
-// proof is ignored.
+// CheckAcceptedLoss compares a record's current proof with the record's newest proof in proofs/lost. It returns a Conflict error
+// if the owner must still sign a lost change again. Until the owner does so, clients that saw the lost change reject the record.
+// An unreadable proof is ignored.
 func (d Dir) CheckAcceptedLoss(id registry.ID, currentProof *proof.Answer) error {
 	if currentProof.Record(id).History() == nil {
 		return nil

@@ -14,7 +14,7 @@ import (
 // passport moves from xa to xb, and xa is then restored from an older backup. Both countries now prove that they have the
 // passport. But xb's proof includes a closing that xa signed before the restore, and xa's own proof lacks that closing.
 //
-// The holder then signs the transfer in xa again. This creates a second branch of the history, whose only purpose is to point
+// The holder then signs the transfer in xa again. This creates a second branch of the history. The branch serves only to point
 // clients to xb. The wallet keeps the proof from xb, and ignores the branch.
 
 // lostMove is the error for a registry that has lost a passport's move in a restore.
@@ -26,8 +26,8 @@ type lostMove struct {
 func (e lostMove) Unwrap() error { return e.error }
 
 // leftBeforeRestore reports whether a country has lost a passport's move in a restore, and returns that move's destination. The
-// argument "restored" is that country's proof of the passport, and "abroad" is another country's proof, which contains the move.
-// Both proofs must be verified, and either may be nil.
+// argument "restored" is the restored country's proof of the passport. The argument "abroad" is a proof from another country, and
+// contains the move. Both proofs must be verified, and either may be nil.
 func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, left bool) {
 	if abroad == nil || restored == nil || abroad.Country() == restored.Country() {
 		return "", false

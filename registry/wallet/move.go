@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Transfer returns a draft that begins a move to another country. A stronger key can undo it within the recovery window. After
-// that, complete the move with FetchClosing and Closing.Arrival.
+// Transfer returns a draft that begins a move to another country. A stronger key can undo the transfer within the recovery
+// window. Once the window has passed, complete the move with FetchClosing and Closing.Arrival.
 func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	d := Update(history)
 	d.Act = registry.Transfer
@@ -25,9 +25,9 @@ type Closing struct {
 	Pages  []byte
 }
 
-// FetchClosing fetches a Closing that includes the given private strands. Strands that the passport no longer
-// lists are not revealed to the source. The fetch function must call client.Client.Bundle for the passport, and its error is
-// returned unchanged.
+// FetchClosing fetches a Closing that includes the given private strands. Strands that the passport no longer lists are not
+// revealed to the source. The function "fetch" must call client.Client.Bundle for the passport. An error from "fetch" is returned
+// unchanged.
 func FetchClosing(privateStrands []registry.Disclosure,
 	fetch func(proof.Query) (*proof.Bundle, []byte, error)) (c Closing, err error) {
 	c.Bundle, c.Pages, err = fetch(proof.Query{})

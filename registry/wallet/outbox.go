@@ -17,8 +17,9 @@ import (
 )
 
 // Outbox is a file that holds a signed object. The object is saved before it is sent, and kept until the user has seen the
-// response. If the response is lost or the program is killed, the file is the only way to learn whether the registry has the
-// object, or what identifier a new record has. Submission is idempotent, so it is always safe to resend the object.
+// response. The response may be lost, or the program may be killed. The file is then the only way to find out whether the
+// registry has the object, and to learn a new record's identifier. Submission is idempotent, so it is always safe to resend the
+// object.
 //
 // A file lock serialises the programs that use the same outbox.
 type Outbox struct {

@@ -29,8 +29,8 @@ func (d Dir) ProofFiles(id registry.ID) (bundlePath, trustPath string) {
 type Kept struct {
 	Proof *proof.Bundle // the latest proof, with the whole history; nil if there is none
 
-	// Since holds the operations that the registry has acknowledged or proved after Proof. The wallet's own operations map to
-	// their act, and all others to "". If Proof is nil, Since is stale and meaningless.
+	// Since holds the operations that the registry has acknowledged or proved after Proof. The value is the operation's Act if
+	// this wallet made the operation, and "" otherwise. If Proof is nil, Since is stale and meaningless.
 	Since map[registry.OpID]registry.Act
 
 	signed map[registry.OpID]bool // see NoteSigned
@@ -45,8 +45,8 @@ func (d Dir) signed(id registry.ID) string {
 }
 
 // NoteSigned records an operation that this wallet has signed for somebody else to send. If the registry logs the operation, the
-// wallet does not report it as News. If the registry never logs it, the wallet does not report a Loss. NoteSigned does nothing if
-// the wallet has no saved proof of the record.
+// wallet does not report it as News. If the registry never logs the operation, the wallet does not report a Loss. NoteSigned does
+// nothing if the wallet has no saved proof of the record.
 func (d Dir) NoteSigned(op *registry.Operation) error {
 	path, _ := d.ProofFiles(op.ID)
 	if _, err := os.Stat(path); d == "" || err != nil {
@@ -63,8 +63,8 @@ func (d Dir) NoteSigned(op *registry.Operation) error {
 // proof of the record.
 func (d Dir) NoteMade(op *registry.Operation) error { return d.note(op, op.Act) }
 
-// NoteSeen records a proved operation that somebody else has made. Every later bundle must include the operation. Noting it does
-// not stop it from being reported as News.
+// NoteSeen records a proved operation that somebody else has made. Every later bundle must include the operation. The operation
+// is still reported as News.
 func (d Dir) NoteSeen(op *registry.Operation) error { return d.note(op, "") }
 
 func (d Dir) note(op *registry.Operation, own registry.Act) error {
@@ -123,9 +123,9 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 	return k, nil
 }
 
-// KeepProof saves the pages of a verified bundle, and the trust file that verified it. They replace the old saved state, which
-// the caller passes in the "previous" argument. Call Kept.Review first: if the new proof contradicts the old proof, the old proof
-// must be kept as evidence.
+// KeepProof saves the pages of a verified bundle, and the trust file that verified it. These replace the old saved state. The
+// caller passes that state as the argument "previous". Call Kept.Review first: if the new proof contradicts the old proof, the
+// old proof must be kept as evidence.
 func (d Dir) KeepProof(id registry.ID, previous Kept, bundlePages, trustText []byte) error {
 	bundleFile, trustFile := d.ProofFiles(id)
 	if err := durable.MakeDir(filepath.Dir(bundleFile), 0o700); err != nil {
@@ -155,8 +155,8 @@ func (k Kept) Home(id registry.ID) registry.Country {
 	return id.Country()
 }
 
-// CheckHistory rejects a history that lacks the saved proof's last operation, because signing on top of it would fork the record.
-// The error's kind is Unverifiable.
+// CheckHistory rejects a history that lacks the saved proof's last operation, because extending such a history would fork the
+// record. The error's kind is Unverifiable.
 func (k Kept) CheckHistory(history *registry.Replay) error {
 	if k.Proof == nil {
 		return nil
@@ -196,8 +196,8 @@ type News struct {
 }
 
 // Review compares the saved state with a new bundle and its verified record, and returns the changes made elsewhere. Without a
-// saved proof, it returns none. The error's kind is Unverifiable if the registry has lost or rewritten anything that it proved or
-// acknowledged.
+// saved proof, it returns no changes. The error's kind is Unverifiable if the registry has lost or rewritten anything that it
+// proved or acknowledged.
 func (k Kept) Review(newProof *proof.Bundle, record *proof.Subject) (news News, err error) {
 	if k.Proof == nil {
 		return news, nil

@@ -23,7 +23,7 @@ type Proved struct {
 	Kept   Kept // the wallet's saved state before this proof
 	News   News
 
-	// Loss is set if a restore of the registry has lost some of the changes in the Kept field. Until those changes are signed
+	// Loss is set if a restore of the registry has lost changes that the field Kept records. Until those changes are signed
 	// again, Prove also returns an error.
 	Loss *Loss
 
@@ -42,8 +42,9 @@ func (w *Wallet) Accept(proved Proved) error {
 	return w.keep(proved)
 }
 
-// KeepKnown saves a proof only if it has no News. If there is News, KeepKnown fails with kind Conflict (Gone for an erasure), and
-// keeps the old proof so that every check reports the News again. While a Loss is unrepaired, it fails with kind Unverifiable.
+// KeepKnown saves a proof only if it has no News. If there is News, the error's kind is Conflict, or Gone for an erasure. The old
+// proof then stays in place, so that every check reports the News again. While a Loss is unrepaired, the error's kind is
+// Unverifiable.
 func (w *Wallet) KeepKnown(proved Proved) error {
 	if err := proved.Loss.unfinished(); err != nil {
 		w.sayNews(proved)
@@ -112,9 +113,9 @@ func (w *Wallet) Prove(ctx context.Context, c *client.Client, id registry.ID) (P
 	return w.prove(ctx, c, id)
 }
 
-// ProveAnyAge is like Prove, but also returns a proof whose only fault is its age, with Untimely set. Use it when revoking a
-// grant, because stale data does no harm there. Nothing from such a proof is saved. Untimely may be set even if a later check
-// returns an error.
+// ProveAnyAge is like Prove, but also accepts a proof whose only fault is its age. It then sets Untimely in the result, and saves
+// nothing from the proof. Use ProveAnyAge when revoking a grant, because stale data does no harm there. Untimely may be set even
+// if a later check returns an error.
 func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.ID) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, nil)
 	if err != nil {
@@ -215,8 +216,8 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 }
 
 // History fetches and verifies a record's history, in preparation for signing an operation. It fails with kind Unverifiable if
-// the history lacks an operation from an earlier proof. However, it accepts the history if a restore lost that operation and the
-// owner has signed a new one since.
+// the history lacks an operation from an earlier proof. The exception is an operation that was lost in a restore: if the owner
+// has signed a new operation since, the history is accepted.
 func (w *Wallet) History(ctx context.Context, c *client.Client, id registry.ID) (*registry.Replay, error) {
 	var kept Kept
 	if w.Dir != "" {

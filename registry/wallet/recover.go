@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Recover returns a draft that undoes the given operation and all later ones. The draft's Record is a copy of the record before
-// that operation. If a key was stolen, replace it in that Record: see [RestoredSigners]. The error's kind is Forbidden if the
-// given operation is not in effect.
+// Recover returns a draft that undoes the given operation and all later ones. The draft's Record is a copy of the record as it
+// was before the given operation. If a key was stolen, replace that key in the draft: see [RestoredSigners]. The error's kind is
+// Forbidden if the given operation is not in effect.
 func Recover(history *registry.Replay, firstToUndo registry.OpID) (*Draft, error) {
 	for _, s := range history.Lineage().Stack {
 		if s.Op != firstToUndo {
@@ -30,8 +30,8 @@ func Recover(history *registry.Replay, firstToUndo registry.OpID) (*Draft, error
 		"or can no longer be undone", firstToUndo)
 }
 
-// RestoredSigners returns the rotation keys in d's record that signed an operation which d undoes. If such a key was stolen and
-// stays in the record, the thief can change the record again.
+// RestoredSigners looks at the keys that signed the operations undone by d, and returns those that d's record still lists as
+// rotation keys. If such a key was stolen and stays in the record, the thief can change the record again.
 func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey) {
 	undone := false
 	for _, s := range history.Lineage().Stack {

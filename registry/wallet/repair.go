@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Repairable reports whether Repair has something to sign. It is false unless the wallet has a copy of every lost operation. A
-// missing operation may have removed a key, and a repair without it could make clients accept that key again.
+// Repairable reports whether Repair has something to sign. The result can be true only if the wallet has a copy of every lost
+// operation. A missing operation may have removed a key, and a repair without it could make clients accept that key again.
 func (l *Loss) Repairable() bool {
 	if len(l.Operations) == 0 || len(l.Unsaved) > 0 || l.Now == nil {
 		return false
@@ -19,14 +19,15 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts even if the clients that
-// saw the lost changes reject the recovery. The lost changes may be a thief's, and a repair must not bring back the thief's keys.
+// ownerHasSigned reports whether the owner has changed the record since the restore. The result is also true after a recovery
+// that some clients reject because they saw the lost changes. The reason is that those changes may be a thief's, and a repair
+// must not bring back the thief's keys.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an
-// operation that lists a new device's key. If this wallet did not make the operation, two more conditions apply: the signer must
-// be the strongest key in the backup's record, and clients must accept the operation. A key's rank in any later record proves
-// nothing, because a thief can rank a stolen key first.
+// operation that lists a new device's key. If this wallet did not make the operation, two more conditions apply: clients must
+// accept the operation, and the signer must be the strongest key in the backup's record. A key's rank in a later record is not
+// enough, because a thief can rank a stolen key first.
 func (l *Loss) recoveryKey() (key jws.Multikey) {
 	if len(l.Operations) == 0 || l.Now == nil || l.Now.Lineage().Kind != registry.Passport {
 		return ""
@@ -68,8 +69,8 @@ func (l *Loss) backup() (last *registry.Record) {
 	return last
 }
 
-// Repair returns the next operation needed to restore the lost changes, and the time with which to date its signature. Send the
-// operation, prove the record again, and repeat while the new Loss is Repairable. A lost deactivation or move may take two
+// Repair returns the next operation needed to bring back the lost changes. Pass issuedAt as the time when signing the draft. Send
+// the operation, prove the record again, and repeat while the new Loss is Repairable. A lost deactivation or move may take two
 // operations.
 //
 // If possible, the operation also undoes changes that others have signed since the restore. The error's kind is Forbidden if
@@ -121,7 +122,7 @@ func (l *Loss) wrongKey(wanted *registry.Record) error {
 }
 
 // firstUnwanted returns the oldest unwanted operation that the given key can undo, or "". An operation is unwanted if the owner
-// had undone it or has never seen it.
+// undid it before the restore, or has never seen it.
 func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, error) {
 	if l.ownerHasSigned() { // the owner has already chosen which operations to keep
 		return "", nil
@@ -139,9 +140,9 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 }
 
 // wanted returns the record that the repair should produce. Normally that is the saved record. But the owner may have signed
-// since the restore, for example to recover with new keys. The result is then the current record, with the key removals and
-// strand changes of the lost operations applied. The key that signed the recovery is never removed, because it may be the only
-// recovery sheet.
+// since the restore, for example to recover with new keys. In that case, the method starts from the current record, and applies
+// the lost operations' key removals and strand changes. The key that signed the recovery is never removed, because it may be the
+// only recovery sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()
 	if !l.ownerHasSigned() {

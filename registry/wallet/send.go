@@ -46,9 +46,9 @@ func mayBeTaken(err error, l Letter) Unanswered {
 // the proof and saves it. c should read with wire.Linearizable.
 //
 // If the outbox already holds an object, Send resubmits that object, which is safe because submission is idempotent. Send then
-// signs a new object only in two cases. In the first, the registry definitively rejects the old object, usually for its age,
-// which shows that it was never accepted. In the second, the old object is an accepted statement that a newer statement may have
-// replaced.
+// signs a new object only in two cases. In the first, the registry definitively rejects the old object, usually as too old. Such
+// a rejection shows that the object was never accepted. In the second, the old object is an accepted statement that a newer
+// statement may have replaced.
 //
 // After a success, the object is still in the outbox: call Outbox.Empty once the result is safely recorded. The error is
 // Unanswered if the outcome is unknown.
@@ -171,7 +171,7 @@ func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	return max(w.now().Unix(), iat+1)
 }
 
-// stillHolds checks that an object which the registry accepted earlier, perhaps days ago, is still in effect. The error's kind is
+// stillHolds checks that an accepted object is still in effect. The registry may have accepted it days ago. The error's kind is
 // Conflict for an operation that has been undone, or a statement that a newer one may have replaced.
 func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, taken client.Result) error {
 	outdated := func(why string) error {
@@ -207,13 +207,13 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	return nil
 }
 
-// isFinal reports whether err proves that the registry has not accepted an object. Two kinds of error prove this only if the
-// object was not sent before.
+// isFinal reports whether err proves that the registry has not accepted an object. The kinds Misdirected and Quota prove this
+// only if the object was not sent before.
 //
 // Misdirected comes from another country's registry. The right registry may have accepted an earlier attempt.
 //
-// Quota may come from a rate limit on this client's address. The registry then has not checked whether it accepted an earlier
-// attempt.
+// Quota may come from a rate limit on this client's address. The registry then rejects the request without checking whether an
+// earlier attempt was accepted.
 func isFinal(err error, sentBefore bool) bool {
 	switch registry.KindOf(err) {
 	case registry.Invalid, registry.TooLarge, registry.Unauthorised, registry.Forbidden, registry.BadSignature,

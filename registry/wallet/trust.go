@@ -48,8 +48,7 @@ func ReadTrust(path string) (Trusted, error) {
 }
 
 // trustFor returns the trust file for verifying a bundle from c, as Wallet.Trust describes. If the file was pinned on first use,
-// trustFor extends it with the keys of the registries in the "believed" list. It skips a registry whose country already has a log
-// in the file.
+// trustFor adds the key of each registry in the list "believed". It skips a registry whose country already has a log in the file.
 func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle, believed []*client.Client) (Trusted, error) {
 	if t, err := w.demanded(ctx, b); !errors.Is(err, ErrNoTrust) {
 		return t, err

@@ -19,9 +19,9 @@ type Wallet struct {
 	// ProofWait is how long Send waits for an operation's proof. With 0, Send saves no proof.
 	ProofWait time.Duration
 
-	// Trust returns the trust file for verifying a bundle. If it is nil or returns ErrNoTrust, Dir's trust file applies. Without
-	// that file, the wallet trusts on first use: it pins the registry's key at a record's first proof, and requires that key from
-	// then on.
+	// Trust returns the trust file for verifying a bundle. If the field is nil, or the function returns ErrNoTrust, Dir's trust
+	// file applies. Without that file, the wallet trusts on first use: it pins the registry's key at a record's first proof, and
+	// requires that key from then on.
 	Trust func(context.Context, *proof.Bundle) (Trusted, error)
 
 	// Unkept is called if Dir cannot save a private strand that is about to be sent. If the call returns nil, the strand is still

@@ -32,8 +32,8 @@ type knownDecoys struct {
 	Decoys []registry.Digest `json:"decoys"`
 }
 
-// Add is like Draft.AddStrand, but can also replace another key's decoy. The digest list grows only if no decoy is
-// left, or if the decoys cannot be identified.
+// Add is like Draft.AddStrand, but can also replace a decoy that was made with another key. The digest list grows only if no
+// decoy is left, or if the decoys cannot be identified.
 func (p StrandAdder) Add(ctx context.Context, draft *wallet.Draft, strand registry.Disclosure) error {
 	trial := wallet.Create("", draft.Record)
 	if trial.AddStrand(p.Key, strand) != nil || len(trial.Record.Strands) > len(draft.Record.Strands) {
@@ -110,8 +110,8 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 	return decoys, nil
 }
 
-// likeliestDecoy picks a digest from the largest group that was added to the passport in one operation. A large group consists of
-// decoys, whereas a digest added alone may be a real strand that the registry has lost.
+// likeliestDecoy groups the digests by the operation that added them to the passport, and picks a digest from the largest group.
+// A large group consists of decoys, whereas a digest added alone may be a real strand that the registry has lost.
 func (inv *StrandInventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
 	groupSize := map[registry.Digest]int{}
 	seen := map[registry.Digest]bool{}

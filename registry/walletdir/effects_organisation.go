@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// thefts returns the keys that op lists as stolen. An organisation declares a theft by dating a key's retirement earlier than the
-// operation that retires the key. Later operations repeat that retirement time, so thefts compares it only with the date of the
-// first operation that listed the retirement.
+// thefts returns the keys that op lists as stolen. An organisation declares a theft by backdating a key's retirement, so that the
+// retirement time precedes the operation's iat. Later operations repeat the retirement time. Only the iat of the first operation
+// that lists the retirement is therefore compared.
 func (inv *StrandInventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil

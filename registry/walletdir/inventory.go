@@ -51,8 +51,8 @@ func (inv *StrandInventory) add(strands []registry.Disclosure) {
 	}
 }
 
-// FetchPrivateStrands fetches the private strands from the registry, unless it has already done so. rotationKey must be current. New
-// strands are saved in the wallet directory if possible.
+// FetchPrivateStrands fetches the private strands from the registry, unless they have already been fetched. rotationKey must be
+// one of the passport's current rotation keys. New strands are saved in the wallet directory if possible.
 func (inv *StrandInventory) FetchPrivateStrands(ctx context.Context, c *client.Client, rotationKey jws.Signer) error {
 	if inv.stated != nil {
 		return nil

@@ -33,7 +33,7 @@ type HolderNotice struct {
 }
 
 // NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
-// erasure. The advice function returns the closing lines, which tell the holder what to do about these operations.
+// erasure. The function "advice" returns the notice's last lines, which tell the holder what to do about the changes.
 func NoticeOfChanges(id registry.ID, news wallet.News, inv *StrandInventory, now time.Time,
 	advice func(ops []string) []string) HolderNotice {
 	n := HolderNotice{Event: EventChanged, Subject: "Your data passport was changed"}
@@ -132,8 +132,8 @@ func (m RecordMonitor) ReportFailure(cause error) error {
 	})
 }
 
-// notify sends a notice, unless it was sent recently. It records the notice only if m.Notify succeeds, so that the next check
-// retries a failed notice.
+// notify sends a notice, unless the same notice was sent recently. The notice is recorded only if m.Notify succeeds, so that the
+// next check retries a failed notice.
 func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 	untold := slices.ContainsFunc(n.about, func(about string) bool { return !slices.Contains(s.Told, about) })
 	if age := m.Now.Sub(s.ToldAt); !untold && age >= 0 && age < remindAfter {
@@ -148,8 +148,8 @@ func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 }
 
 // update loads the state, passes it to the "change" function, and saves the result. A file error must not suppress notices, so
-// update calls the function even after such an error. The function then gets an empty state, and its "remembers" argument is
-// false.
+// update calls the function even if the state cannot be loaded. The function then gets an empty state, and its "remembers"
+// argument is false.
 func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: FileFormatVersion}

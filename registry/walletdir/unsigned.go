@@ -109,8 +109,8 @@ func ParseUnsignedChange(fileName string, text []byte) (u UnsignedChange, err er
 	return u, err
 }
 
-// Sign signs the change, and dates it with the time at which it will be sent. It fails if the change would be invalid at that
-// time.
+// Sign signs the change, and dates it with sendTime, the time at which the change will be sent. Sign fails if the change would be
+// invalid at that time.
 func (u UnsignedChange) Sign(key jws.Signer, sendTime time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); sendTime.Unix()+u.Policy.MaxClockSkew < last.Unix() {
@@ -125,8 +125,8 @@ func (u UnsignedChange) Sign(key jws.Signer, sendTime time.Time) (*registry.Oper
 	return op, history.Check(op, max(registry.MillisOf(sendTime), history.Lineage().Updated))
 }
 
-// draftAt returns the draft with its key retirement times moved to the signing time. A retirement that kept the time of
-// preparation would be backdated, and a backdated retirement declares the key stolen.
+// draftAt returns the draft after setting its key retirement times to the signing time. The original times date from when the
+// draft was prepared. Keeping them would backdate the retirements, and a backdated retirement declares the key stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	if !OperationRetiresKey(u.Draft.Content) {
 		return u.Draft

@@ -74,9 +74,9 @@ type Overview struct {
 	// HealthFaults lists the faults of each unhealthy member, by member name.
 	HealthFaults map[string][]HealthFault `json:"sicknesses,omitempty"`
 
-	// Warnings lists the problems that the queried node finds with the log, the witnesses, the root zone, and
-	// the members' certificates and settings. SilentWitnesses names the witnesses whose cosignature is missing
-	// from that node's published checkpoint.
+	// Warnings lists the problems that the queried node has found. They concern the log, the witnesses, the root zone, or the
+	// members' certificates and settings. SilentWitnesses names the witnesses whose cosignature is missing from that node's
+	// published checkpoint.
 	Warnings        []string `json:"warnings,omitempty"`
 	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
 
@@ -100,8 +100,8 @@ type Overview struct {
 
 	Survival *Survival `json:"survival,omitempty"`
 
-	// LastBackup and LastChanges are the newest full backup and the newest change file that a responding member has recorded.
-	// They are absent if none is known.
+	// LastBackup and LastChanges are the newest full backup and the newest change file, according to the members that responded.
+	// Each field is absent if no such file is known.
 	LastBackup  *RecordedBackup `json:"lastBackup,omitempty"`
 	LastChanges *RecordedBackup `json:"lastChanges,omitempty"`
 
@@ -119,8 +119,8 @@ type RecordedBackup struct {
 type RestoreLoss struct {
 	Log string `json:"log"` // origin of the previous log
 
-	// Witness names the witness that saw the most entries of the previous log. Lost counts the entries, including seals, that
-	// this witness cosigned and that come after the last entry known to have survived. Both fields are absent if no witness knows
+	// Witness names the witness that saw the most entries of the previous log. Lost is the number of entries that this witness
+	// cosigned beyond the last entry known to have survived. The count includes seals. Both fields are absent if no witness knows
 	// where the previous log ended.
 	Lost    *int64 `json:"lost,omitempty"`
 	Witness string `json:"witness,omitempty"`
@@ -173,8 +173,8 @@ type NodeStatus struct {
 	Version           string `json:"version"`  // version of its software
 	Healthy           bool   `json:"healthy"`  // the member is caught up, has no faults, and recently contacted a leader
 
-	// Release is the member's release number, such as 0.22.0. In a build from source, the Version field does not include that
-	// number. Earlier releases omit the Release field.
+	// Release is the member's release number, such as 0.22.0. It is a separate field because Version lacks that number in a build
+	// from source. Members that run older software omit Release.
 	Release string `json:"release,omitempty"`
 
 	Stale bool `json:"stale,omitzero"` // the member refuses lookups, because its data may be too old
@@ -182,8 +182,8 @@ type NodeStatus struct {
 	// Fitness is the worst grade among the member's Overview.HealthFaults, or Fit if it has none.
 	Fitness Fitness `json:"fitness,omitempty"`
 
-	// Differs says that the member's state did not match at the leader's last comparison. The reference is
-	// the majority's state, or the leader's if there was no majority.
+	// Differs says that the member's state differed from the majority's state when the leader last compared them. If there was no
+	// majority, the leader's state was the reference.
 	Differs bool `json:"differs,omitempty"`
 }
 

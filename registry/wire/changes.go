@@ -11,8 +11,8 @@ type Changes struct {
 	Changed []string           `json:"changed"` // the tokens that have changed since the request's cursor
 	Recheck []registry.Country `json:"recheck"` // the countries in which any token may have changed
 
-	// AsOf gives, for each country, the registry-signed time up to which the client has received all changes. It omits a country
-	// that has more changes to deliver.
+	// AsOf maps each country to a time that its registry has signed. The client has received all of the country's changes up to
+	// that time. A country is omitted while some of its changes are still undelivered.
 	AsOf map[registry.Country]Time `json:"asOf"`
 
 	Cursor string `json:"cursor"` // the next value of ParamAfter

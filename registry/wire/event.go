@@ -7,15 +7,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Event is one entry of a registry's log, as returned by GET /v1/events. An event about a passport identifies it only by its
-// subject key, so a reader must know the identifier to follow the passport. An event about an organisation or a policy includes
-// the whole signed object.
+// Event is one entry of a registry's log, as returned by GET /v1/events. An event identifies a passport only by its subject key,
+// so a reader must know the identifier to follow the passport. An event about an organisation or a policy includes the whole
+// signed object.
 //
-// Positions increase, but can have gaps. The gaps are seals, which are also log entries, but are sent only on request
+// Positions increase, but can have gaps. Each gap is a seal. Seals are log entries too, but are sent only on request
 // (ParamSeals).
 //
-// In NDJSON, each event is one line, and an empty line is a heartbeat. In a server-sent event, the id is the cursor, the event
-// name is the type, and a comment is a heartbeat.
+// In NDJSON, each event is one line, and an empty line is a heartbeat. In server-sent events, the "id" field holds Cursor, the
+// event name is Type, and a comment line is a heartbeat.
 type Event struct {
 	Position uint64 `json:"position"`
 	Cursor   Cursor `json:"cursor,omitzero"` // the value of ParamAfter that resumes after this event

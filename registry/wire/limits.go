@@ -51,7 +51,8 @@ const (
 )
 
 // The concurrency limits. A client address that has reached its limit gets an error of kind Quota. If the node itself is short of
-// capacity, even an address with no request in progress is refused, with Unavailable. Both errors say when to retry.
+// capacity, the kind is Unavailable. That can happen even to an address with no request in progress. Both errors say when to
+// retry.
 const (
 	MaxStreams            = 1000 // event streams on one node
 	MaxStreamsPerAddress  = 32
@@ -61,8 +62,8 @@ const (
 	RetryBusy             = 2 * time.Second
 )
 
-// SiteShares is the limit for a whole IPv6 /48, as a multiple of the per-address limit. Each /64 counts as one address, and one
-// customer may have a /48. Without this limit, that customer would count as 65,536 addresses.
+// SiteShares is the limit for a whole IPv6 /48, as a multiple of the per-address limit. Each /64 counts as one address, but a
+// single customer may own a whole /48. Without this limit, that customer would count as 65,536 addresses.
 const SiteShares = 8
 
 // The extra cost of expensive requests, charged against the limit on requests per second.

@@ -144,8 +144,8 @@ func HistoryPath(id registry.ID, afterSeq *uint64, limit int) string {
 	return withQuery(RecordPath(id)+SuffixOperations, q)
 }
 
-// BundlePath returns the path of one page of the proof of id. If waitUntilPublished is true, the node first waits until
-// everything that it has applied is published.
+// BundlePath returns the URL path for fetching one page of a record's proof. If waitUntilPublished is true, the node first waits
+// until everything that it has applied is published.
 func BundlePath(id registry.ID, q proof.Query, waitUntilPublished bool) string {
 	v := url.Values{}
 	if q.From > 0 {

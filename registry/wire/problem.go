@@ -60,8 +60,8 @@ func StatusOf(k registry.Kind) int {
 }
 
 // KindOfStatus derives an error kind from the status of a response that names no kind. Such a response may come from a proxy or
-// the wrong web server, whose 404 says nothing about a record. The result is therefore never a kind that implies a registry's
-// decision, such as NotFound.
+// from the wrong web server. A 404 from either says nothing about a record. The result is therefore never a kind that implies a
+// registry's decision, such as NotFound.
 func KindOfStatus(httpStatus int) registry.Kind {
 	switch {
 	case httpStatus == http.StatusTooManyRequests:
@@ -89,8 +89,8 @@ func kindOfRefusal(status int) registry.Kind {
 
 // Problem is a problem document (RFC 9457). Its extension fields depend on the error kind.
 //
-// A conflict has the field Head. If the registry's history lacks the request's cursor, as after a restore, a conflict has After
-// or MinIndex. The client should send that field's value as ParamAfter or ParamMinIndex, in place of its own cursor.
+// A conflict has the field Head. If the registry's history lacks the request's cursor, as after a restore, a conflict has the
+// field After or MinIndex. The client should send that field's value as ParamAfter or ParamMinIndex, in place of its own cursor.
 //
 // Problems of kind "quota" or "unavailable" have RetryAfter, in whole seconds, rounded up. The same value is sent in the
 // Retry-After header.
@@ -193,8 +193,8 @@ func known(k registry.Kind) bool {
 }
 
 // ReadProblem returns the typed error for a non-2xx response. The body may be anything. If it is not a problem document, the
-// response did not come from a registry, and the error says so. If the body has no retryAfter, the Retry-After header is used, in
-// seconds or as a date. The argument "now" is the client's current time.
+// response did not come from a registry, and the error says so. If the body has no "retryAfter" field, the Retry-After header is
+// used. The header may hold seconds or a date. The argument "now" is the client's current time.
 func ReadProblem(status int, header http.Header, body []byte, now time.Time) *registry.Error {
 	p, unread := decodeProblem(status, header, body)
 	if p.RetryAfter == 0 {

@@ -105,8 +105,8 @@ func TestErrorKindDeterminesHTTPStatus(t *testing.T) {
 }
 
 // Only a DCANN problem document is treated as the registry's own error. Any other response is Unavailable or Quota if its status
-// suggests a retry, and otherwise Unverifiable. Retry-After is capped at a day. If it is a date, the delay is measured from the
-// time passed to ReadProblem.
+// suggests a retry, and otherwise Unverifiable. Retry-After is capped at a day. If Retry-After is a date, the delay is measured
+// from the time passed to ReadProblem.
 func TestReadProblemClassifiesAnyResponse(t *testing.T) {
 	t.Parallel()
 	cases := map[string]struct {

@@ -29,8 +29,8 @@ type Record struct {
 	// AccreditedUses are the uses in Record that the accreditation covers. It is empty unless the organisation is active.
 	AccreditedUses []registry.Purpose `json:"accreditedUses,omitempty"`
 
-	// LastEndpoints are a deactivated organisation's last endpoints. A company that had a grant at that organisation's vault can
-	// still query these endpoints for the grant's successor. Only a resolver sends this field.
+	// LastEndpoints are a deactivated organisation's last endpoints. If a company had a grant at that organisation's vault, it
+	// can still ask these endpoints for the grant's successor. Only a resolver sends this field.
 	LastEndpoints []registry.Endpoint `json:"lastEndpoints,omitempty"`
 }
 
@@ -44,16 +44,16 @@ type Proof struct {
 	// Stale says that the response comes from the cache, because a country was unreachable. AsOf gives its age.
 	Stale bool `json:"stale,omitzero"`
 
-	// Restarted is the origin of the registry's earlier log, if the registry was restored after this resolver had seen that log.
-	// The restore may have lost changes that this resolver never saw.
+	// Restarted is set if the registry has been restored since this resolver saw one of its earlier logs. The value is the origin
+	// of that earlier log. The restore may have lost changes that this resolver never saw.
 	Restarted string `json:"restarted,omitzero"`
 
 	// ZoneStale says that the root zone has not been confirmed for over a day. The board may have changed the zone since.
 	ZoneStale bool `json:"zoneStale,omitzero"`
 }
 
-// Strand is a strand of a passport. Private strands appear only in responses to the holder. A strand has Endpoint or
-// Withheld, never both. On the wire, Endpoint is the array "endpoints".
+// Strand is a strand of a passport. Private strands appear only in responses to the holder. A strand has Endpoint or Withheld,
+// never both. In JSON, Endpoint is the array "endpoints".
 type Strand struct {
 	ID         string              `json:"id"`
 	Digest     registry.Digest     `json:"digest"`
@@ -127,8 +127,8 @@ type HistoryEntry struct {
 	Operation string        `json:"operation,omitzero"`
 
 	// Closed, Arrived and Arrival are set only for a transfer that completed a move to another country. Closed is when the source
-	// registry closed the passport, and Arrived is when the passport arrived at the destination. Each is in that registry's time.
-	// Arrival is the holder's arrival statement.
+	// registry closed the passport, and Arrived is when the passport arrived at the destination. Closed uses the source's
+	// registry time, and Arrived uses the destination's. Arrival is the holder's arrival statement.
 	Closed  Time   `json:"closed,omitzero"`
 	Arrived Time   `json:"arrived,omitzero"`
 	Arrival string `json:"arrival,omitzero"`
@@ -154,8 +154,8 @@ type OrganisationPage struct {
 }
 
 // Submitted is the response to a submitted operation or statement. The status is 201, or 200 if the registry already had the
-// object. Position is the position of the object's log entry. Every node that has reached the Raft index in the Dcann-Index
-// header shows the write.
+// object. Position is the position of the object's log entry. The Dcann-Index header holds a Raft index. The write is visible on
+// every node that has reached that index.
 type Submitted struct {
 	ID       registry.ID   `json:"id"` // the affected record
 	Op       registry.OpID `json:"op"` // the ID of the operation or statement
@@ -164,8 +164,8 @@ type Submitted struct {
 }
 
 // BatchLine is one line of the response to POST /v1/operations/batch. The lines are in request order. ID and Op are absent if the
-// line could not be parsed as an operation. Every node that has reached the Raft index in the Index field shows the operation.
-// That index belongs to the timeline in the response's Dcann-Index header.
+// request's line could not be parsed as an operation. Index is a Raft index, and the operation is visible on every node that has
+// reached it. That index belongs to the timeline in the response's Dcann-Index header.
 type BatchLine struct {
 	Status   int           `json:"status"` // 201, 200, or the status of Problem
 	ID       registry.ID   `json:"id,omitzero"`
@@ -199,8 +199,8 @@ type Registry struct {
 	// log has a checkpoint, because CheckpointKey then names the key.
 	NextCheckpointKey string `json:"nextCheckpointKey,omitzero"`
 
-	// Witnesses holds the trust file lines that define the log's witnesses and their quorum, without URLs. It is empty if the
-	// node has no witnesses or runs a release before 0.20.0.
+	// Witnesses defines the log's witnesses and their quorum, in the syntax of a trust file. The witnesses' URLs are left out.
+	// The field is empty if the node has no witnesses or runs a release before 0.20.0.
 	Witnesses string `json:"witnesses,omitzero"`
 
 	// Contact is where organisations apply for accreditation, such as an e-mail address or a URL. It may be empty.

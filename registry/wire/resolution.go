@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The bodies of W3C DID Resolution v1, HTTP(S) binding. Unlike in the other bodies of this package, an absent
-// document is null, and times have no fractions.
+// The bodies of W3C DID Resolution v1, HTTP(S) binding. They differ from this package's other bodies in two ways: an absent
+// document is null, and times are in whole seconds.
 
 // Resolution is the result of resolving a DID. Document is JSON null if there is none.
 type Resolution struct {
@@ -35,8 +35,8 @@ type DocumentMetadata struct {
 	FinalAt       string        `json:"finalAt,omitzero"` // extension: the head can be undone until this time
 	Proved        *Proof        `json:"proved,omitzero"`  // extension: only a resolver sends this field
 
-	// Incomplete is an extension. It says that the document lacks a service, because there is no proof from the provider's
-	// country. A registry sets it to registry.ProviderForeign. A resolver can send that value, CountryUnreachable,
+	// Incomplete is an extension. It means that a service is missing from the document for lack of a proof from the provider's
+	// country. A registry sets it to registry.ProviderForeign. A resolver sets it to ProviderForeign, CountryUnreachable,
 	// CountrySuspended or CountryUnverifiable.
 	Incomplete registry.Withheld `json:"incomplete,omitzero"`
 
@@ -151,8 +151,8 @@ const terms = `"` + ServiceVault + `":"` + Namespace + ServiceVault + `",` +
 	`"` + ServiceProvider + `":"` + Namespace + ServiceProvider + `",` +
 	`"protocol":{"@id":"` + Namespace + `protocol","@type":"@id"}`
 
-// The JSON-LD contexts of a DID document. application/did has the context of DID v1.1, and
-// application/did+ld+json the contexts of DID v1.0 and Multikey. application/did+json has none.
+// The JSON-LD contexts of a DID document. The media type application/did has the context of DID v1.1. The type
+// application/did+ld+json has the contexts of DID v1.0 and Multikey. The type application/did+json has none.
 const (
 	ContextDID = `[` + v11 + `,` + ContextTerms + `]`
 	ContextLD  = `[` + v10 + `,` + ContextTerms + `]`
