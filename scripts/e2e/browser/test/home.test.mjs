@@ -188,7 +188,7 @@ test("a node's home page and API reference work offline and behind a path prefix
     ['grants keys', '/v1/records/{did}/jwks'],
     ['provider', '/v1/operations'],
     ['health', '/readyz'],
-    ['feed', '/v1/events'],
+    ['event stream', '/v1/events'],
   ]) {
     await page.getByLabel('Search operations').fill('zebra')
     await page.getByText('No matches').waitFor()
