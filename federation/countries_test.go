@@ -138,7 +138,7 @@ func TestTamperingWithSignedProposalIsDetected(t *testing.T) {
 			if stillSigned {
 				t.Errorf("the signatures still count after the edit …%s", excerpt)
 			}
-			if slices.Equal(q.Changes(nil), p.Changes(nil)) {
+			if slices.Equal(q.DescribeChanges(nil), p.DescribeChanges(nil)) {
 				t.Errorf("Changes does not show the edit …%s", excerpt)
 			}
 		}

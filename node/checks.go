@@ -25,13 +25,13 @@ const maxPublishLag = 90 * time.Second
 
 // checks returns all of the node's public checks. Anyone can read their messages, so wrap hosts and paths in
 // errtext.AddPrivateDetails.
-func (n *Node) checks(s *session) readiness.List {
+func (n *Node) checks(s *session) readiness.CheckList {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
 // probeChecks returns the checks for /readyz. If a check from n.conditions fails, probeChecks returns only the checks from
 // n.conditions, because the remaining checks could block on a hung disk.
-func (n *Node) probeChecks(s *session) readiness.List {
+func (n *Node) probeChecks(s *session) readiness.CheckList {
 	if list := n.conditions(s); list.Err() != nil {
 		return list
 	}
@@ -40,12 +40,12 @@ func (n *Node) probeChecks(s *session) readiness.List {
 
 // conditions returns the checks that decide whether the node is ready. One of them requires a policy, because a node without a
 // policy would reject most requests.
-func (n *Node) conditions(s *session) readiness.List {
+func (n *Node) conditions(s *session) readiness.CheckList {
 	var noPolicy error
 	if s.store.Policy() == nil {
 		noPolicy = cmp.Or(s.cluster.CheckDiskSpace(), api.ErrNoPolicy)
 	}
-	return readiness.List{
+	return readiness.CheckList{
 		readiness.Fail.Check("serving", n.drain.Err()),
 		readiness.Fail.Check("reads", s.cluster.NotReadyReasons()...),
 		readiness.Fail.Check("policy", noPolicy),
@@ -54,14 +54,14 @@ func (n *Node) conditions(s *session) readiness.List {
 
 // memberChecks returns the checks that concern only this node. "dcann cluster status" reads them from each member's profile, and
 // shows them per member.
-func (n *Node) memberChecks(s *session) readiness.List {
+func (n *Node) memberChecks(s *session) readiness.CheckList {
 	var peerPort []string
 	if n.mesh != nil {
 		peerPort = n.mesh.Warnings()
 	}
 	validity := n.validityWarnings()
 
-	return readiness.List{
+	return readiness.CheckList{
 		readiness.Warn.NewCheckFromMessages("split", s.cluster.SplitBrainWarning()).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("certificate", validity["public"], validity["node"]).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("certificate-files", n.public.Certificate().ReloadWarning()),
@@ -76,7 +76,7 @@ func (n *Node) memberChecks(s *session) readiness.List {
 
 // registryChecks returns the checks of the registry's log, its witnesses and the root zone. "dcann cluster status" shows these
 // checks once, as the queried node sees them.
-func (n *Node) registryChecks(s *session) readiness.List {
+func (n *Node) registryChecks(s *session) readiness.CheckList {
 	var objections []error // a witness's objection stops checkpoint signing
 	for _, o := range s.cluster.WitnessObjections() {
 		objections = append(objections, errors.New("the log is not signed: "+o.Error()))
@@ -101,7 +101,7 @@ func (n *Node) registryChecks(s *session) readiness.List {
 
 // liveChecks returns the checks that "dcann cluster status" omits from its warnings, because that command prints dedicated lines
 // for the members and the cluster version.
-func (n *Node) liveChecks(s *session) readiness.List {
+func (n *Node) liveChecks(s *session) readiness.CheckList {
 	// Registry time is the leader's time as recorded in the entries. It never goes backwards. If a leader's clock was once too
 	// fast, registry time therefore stays ahead of a correct clock.
 	var timeAhead, late string
@@ -112,7 +112,7 @@ func (n *Node) liveChecks(s *session) readiness.List {
 		late = "no checkpoint of the log was published since " + published.Time.UTC().Format(time.RFC3339)
 	}
 
-	return readiness.List{
+	return readiness.CheckList{
 		readiness.Warn.NewCheckFromMessages("registry-time", timeAhead).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("checkpoint-age", late).WithoutWarningMetric(),
 		readiness.Warn.Check("health", s.cluster.HealthWarnings()...).WithoutWarningMetric(),
@@ -123,7 +123,7 @@ func (n *Node) liveChecks(s *session) readiness.List {
 
 // operatorChecks returns the checks that appear only in this node's profile, because they read files, or name hosts and
 // organisations.
-func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
+func (n *Node) operatorChecks(s *session, settingsErr error) readiness.CheckList {
 	var settings string
 	if settingsErr != nil {
 		settings = "its settings file would fail at the next start: " + errtext.TextForOperator(settingsErr)
@@ -135,7 +135,7 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.List {
 		}
 	}
 
-	return readiness.List{
+	return readiness.CheckList{
 		readiness.Warn.NewCheckFromMessages("settings", settings),
 		readiness.Warn.NewCheckFromMessages("withhold", n.withholdWarnings(s)...),
 		readiness.Note.NewCheckFromMessages("witness", witnesses...),
@@ -150,7 +150,7 @@ func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 		return ""
 	}
 
-	var missing errtext.List
+	var missing errtext.ErrorList
 	for _, name := range silentWitnesses(cosigners) {
 		missing.Add(name, s.cluster.WitnessFailure(name))
 	}

@@ -100,7 +100,7 @@ func TestNodeIsNotReadyWithoutPolicy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testkit.RetryUntilOK(t, n.current.Load().cluster.CheckBoundedRead)
+	testkit.RetryUntilOK(t, n.current.Load().cluster.CheckStalenessWithinLimit)
 
 	status := func() int {
 		w := httptest.NewRecorder()

@@ -65,7 +65,7 @@ func (n *Node) withSession(do func(*session)) {
 // reloadPeerCertificate reloads the certificate for peer connections if its files have changed.
 func (n *Node) reloadPeerCertificate(reloads *httpservice.CertReloadLogger) {
 	if n.mesh != nil {
-		changed, err := n.mesh.Reload()
+		changed, err := n.mesh.ReloadCertificates()
 		reloads.LogResult(n.log, "node certificate", changed, err, "file", n.config.NodeCert)
 	}
 }

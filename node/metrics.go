@@ -24,7 +24,7 @@ func (n *Node) registerMetrics(s *session) {
 	if n.zone != nil {
 		s.metrics.MustRegister(zonewatch.Metrics(n.zone.Follower))
 	}
-	s.metrics.MustRegister(readiness.NewMetricsCollector("dcann_node_ready", func() readiness.List { return n.checks(s) }))
+	s.metrics.MustRegister(readiness.NewMetricsCollector("dcann_node_ready", func() readiness.CheckList { return n.checks(s) }))
 }
 
 func (n *Node) collect(out metric.SampleWriter, s *session) {
@@ -73,8 +73,8 @@ func (n *Node) healthMetrics(out metric.SampleWriter, s *session, status cluster
 	}
 
 	var dropped uint64
-	if log, ok := n.log.Handler().(interface{ Dropped() uint64 }); ok {
-		dropped = log.Dropped()
+	if log, ok := n.log.Handler().(interface{ DroppedLines() uint64 }); ok {
+		dropped = log.DroppedLines()
 	}
 	out.Counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the server log was slow or gone.",
 		dropped)

@@ -35,5 +35,5 @@ func (n *Node) isStarting(started time.Time) bool {
 
 func (n *Node) isRemoved() bool {
 	s := n.current.Load()
-	return s != nil && errors.Is(s.cluster.Ready(), event.ErrNodeRemoved)
+	return s != nil && errors.Is(s.cluster.CheckReady(), event.ErrNodeRemoved)
 }

@@ -187,7 +187,7 @@ func describe(p *registry.Policy) string {
 // policy. It first waits until the node has caught up, because after a crash a policy may be in the Raft log but not
 // yet applied.
 func (n *Node) ensurePolicy(ctx context.Context, s *session) error {
-	for s.cluster.Ready() != nil {
+	for s.cluster.CheckReady() != nil {
 		select {
 		case <-time.After(policyPoll):
 		case <-ctx.Done():

@@ -193,11 +193,11 @@ func (n *Node) apiConfig(s *session) api.Config {
 		},
 		NextCheckpointKey: func() string { return n.nextCheckpointKey(s.store.Log()) },
 
-		Checks: func() readiness.List { return n.probeChecks(s) },
+		Checks: func() readiness.CheckList { return n.probeChecks(s) },
 		Role:   func() string { return n.role(s) },
-		Voters: func() lookup.Voters {
+		Voters: func() lookup.VoterStatus {
 			total, lost := s.cluster.UnreachableVoters()
-			return lookup.Voters{Total: total, Lost: lost, Leaderless: s.cluster.IsLeaderless()}
+			return lookup.VoterStatus{Total: total, Lost: lost, Leaderless: s.cluster.IsLeaderless()}
 		},
 	}
 }
@@ -321,7 +321,7 @@ func (n *Node) publicHandler() http.Handler {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
 		if r.URL.Path == wire.PathReady && readiness.WantsJSON(r) {
-			checks := readiness.List{readiness.Fail.Check("serving", why)}
+			checks := readiness.CheckList{readiness.Fail.Check("serving", why)}
 			checks.Report(readiness.ServerInfo{Version: n.version}).Write(w, r, readiness.Public)
 			return
 		}

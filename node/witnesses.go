@@ -110,7 +110,7 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	if p := log.CurrentPublication(); p != nil {
 		c = p.Checkpoint
 	}
-	return logsigner.Cosigners(trust, c)
+	return logsigner.CosignedByWitness(trust, c)
 }
 
 // silentWitnesses returns the names of the witnesses that have not cosigned, sorted.

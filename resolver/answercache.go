@@ -107,7 +107,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 
 // limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed outage. A
 // lookup in a batch keeps waiting, because the batch's last retry must find out whether the outage has ended.
-func (q Query) limitWait(ctx context.Context, t *transport.Country, reg Registry) (_ context.Context, stop func()) {
+func (q Query) limitWait(ctx context.Context, t *transport.CountryState, reg Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:
 		return t.WithIdleTimeout(ctx, q.Silence, reg.Nodes...)

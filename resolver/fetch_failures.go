@@ -61,7 +61,7 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 
 // breakerFailure converts the result of a fetch into the form that the circuit breaker takes. e is nil on success. A country that
 // is rate-limiting this resolver is not reported as down, because pausing the fetches would leave the resolver's quota unused.
-func breakerFailure(e *Error, began time.Time, throttled bool) (failure transport.Failure) {
+func breakerFailure(e *Error, began time.Time, throttled bool) (failure transport.FetchFailure) {
 	if e == nil {
 		return failure
 	}

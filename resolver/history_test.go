@@ -73,7 +73,7 @@ func TestCachedHistoryIsUpdatedIncrementally(t *testing.T) {
 		}
 
 		var r *Result
-		if got := f.entriesFetchedBy(func() { r = f.proveAlice() }); got != changes+1 || r.Head != f.Head(f.Alice).Name {
+		if got := f.entriesFetchedBy(func() { r = f.proveAlice() }); got != changes+1 || r.Head != f.HeadOperation(f.Alice).Name {
 			t.Errorf("after %d changes: got %d entries and seq %d, want %d and the head", changes, got, r.Seq, changes+1)
 		}
 		if got := f.entriesFetchedBy(func() { rogue.Must(f.resolver.History(t.Context(), r, Query{})) }); got != 0 {
@@ -173,7 +173,7 @@ func TestHistoryCacheDoesNotExceedSizeLimit(t *testing.T) {
 		record := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands([]registry.Digest{f.Strand.Digest})}
 		id := f.Create(record)
 		for range minCachedEntries {
-			f.Change(id, record)
+			f.UpdateOrDeactivate(id, record)
 		}
 		ids = append(ids, id)
 	}

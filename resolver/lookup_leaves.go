@@ -56,7 +56,7 @@ func (l *lookup) readLeaves(ctx context.Context, under proof.Checkpoint, start m
 		return err
 	}
 
-	l.found.leaves, err = follow.Verify(start, leaves, end.Size, end.Root)
+	l.found.leaves, err = follow.VerifyRange(start, leaves, end.Size, end.Root)
 	return err
 }
 

@@ -57,7 +57,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 	if !rollback.IsMarkApplicable(mark, a.Epoch) {
 		return nil
 	}
-	return lostError(id, mark.Check(a.Record(id)))
+	return lostError(id, mark.RepairsNeededFor(a.Record(id)))
 }
 
 // lostError returns the error for a record that lost a change in a restore. It returns nil if nothing needs to be

@@ -29,9 +29,9 @@ type repairFixture struct {
 
 func newRepairFixture(f *fixture, id registry.ID) *repairFixture {
 	d := &repairFixture{fixture: f, id: id, sheet: testkit.Key(), laptop: testkit.Key(), phone: testkit.Key(), epoch: 1}
-	d.record = f.Head(id).Record.Clone()
+	d.record = f.HeadOperation(id).Record.Clone()
 	d.record.Rotation = rotationOf(d.sheet, d.laptop, d.phone)
-	f.Change(id, d.record)
+	f.UpdateOrDeactivate(id, d.record)
 	return d
 }
 
@@ -46,7 +46,7 @@ func rotationOf(keys ...jws.PrivateKey) (rotation []jws.Multikey) {
 func (d *repairFixture) sign(key jws.PrivateKey, c registry.Content) {
 	d.advance(2 * time.Second)
 	c.ID = d.id
-	d.Submit(key, c)
+	d.SignAndAppendOperation(key, c)
 }
 
 // update submits the owner's intended content, d.record.
@@ -56,7 +56,7 @@ func (d *repairFixture) update(key jws.PrivateKey) {
 
 // signUnchanged submits an update that repeats the registry's current content of the record.
 func (d *repairFixture) signUnchanged(key jws.PrivateKey) {
-	d.sign(key, registry.Content{Act: registry.Update, Record: d.Head(d.id).Record})
+	d.sign(key, registry.Content{Act: registry.Update, Record: d.HeadOperation(d.id).Record})
 }
 
 // setStatus changes the organisation's accreditation, as the registry's operator.
@@ -70,7 +70,7 @@ func (d *repairFixture) steal() {
 	stolen := d.record.Clone()
 	stolen.Rotation = rotationOf(d.phone)
 	d.sign(d.phone, registry.Content{Act: registry.Update, Record: stolen})
-	d.theft = d.Head(d.id).Name
+	d.theft = d.HeadOperation(d.id).Name
 }
 
 func (d *repairFixture) removePhone(key jws.PrivateKey) {
@@ -269,10 +269,10 @@ func TestChangeLostInRestoreCanBeRepaired(t *testing.T) {
 		},
 		"an earlier lost operation is logged again": func(d *repairFixture, lose func()) {
 			d.signUnchanged(d.sheet)
-			earlier := d.Head(d.id)
+			earlier := d.HeadOperation(d.id)
 			d.removePhone(d.sheet)
 			lose()
-			d.Submit(d.sheet, earlier.Content)
+			d.SignAndAppendOperation(d.sheet, earlier.Content)
 			d.expect(wantRefused)
 			d.removePhone(d.laptop)
 		},

@@ -83,12 +83,12 @@ func (b *busyRegistry) view(lag int) rogue.Snapshot {
 
 func (b *busyRegistry) write() {
 	id := b.ids[b.random.IntN(len(b.ids))]
-	b.state.Change(id, b.state.Head(id).Record)
+	b.state.UpdateOrDeactivate(id, b.state.HeadOperation(id).Record)
 
 	v := b.state.Seal()
 	v.Note += rogue.Must(initialPopulation().witness.Cosign(v.Note, v.Time))
 	b.views = append(b.views, v)
-	b.versions[id] = append(b.versions[id], version{b.state.Head(id).Name, v.Time})
+	b.versions[id] = append(b.versions[id], version{b.state.HeadOperation(id).Name, v.Time})
 }
 
 // floor returns, for each identifier, the highest sequence number that a caller has seen. A later result below it would be a

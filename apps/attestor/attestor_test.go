@@ -41,7 +41,7 @@ func TestLocalBrowserLoginReturnsValidAttestation(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	telecom := resolver.Party(s.Resolver().Find(t.Context(), string(s.telecom.ID), resolver.Query{RecordOnly: true}))
+	telecom := resolver.Party(s.NewResolver().Find(t.Context(), string(s.telecom.ID), resolver.Query{RecordOnly: true}))
 	want := grant.Attested{
 		Iss:       s.telecom.ID,
 		Sub:       s.alice.ID,
@@ -311,7 +311,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	s.SetLookupFault(s.alice.ID, nil)
 	// The new key outranks the key that Deactivate signs with.
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey())
-	s.alice.Update()
+	s.alice.PublishChanges()
 	s.alice.Deactivate()
 	s.advanceClock(registry.DefaultRecoveryWindow - time.Hour)
 	if _, err := s.link(second); !errors.Is(err, attest.ReasonAccountAlreadyLinked) || !strings.Contains(err.Error(), "Log in again after") {
@@ -371,7 +371,7 @@ func TestLoginRejectsRecentlyRemovedKey(t *testing.T) {
 
 	late := s.LaggingNodeFault(true)
 	s.alice.Keys = slices.DeleteFunc(s.alice.Keys, func(k registry.Key) bool { return slices.Contains(k.Use, registry.UseAuth) })
-	s.alice.Update()
+	s.alice.PublishChanges()
 	s.SetLookupFault(s.alice.ID, late)
 	if _, err := l.Finish(t.Context(), answer, s.alice.Auth); err == nil || !strings.Contains(err.Error(), "lists no auth key") {
 		t.Errorf("got %v, want a refusal of the key", err)

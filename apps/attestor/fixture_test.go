@@ -155,7 +155,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 
 	site := httptest.NewUnstartedServer(nil)
 	domain := strings.Replace(site.Listener.Addr().String(), "127.0.0.1", "localhost", 1)
-	s.telecom = s.Attestor(domain)
+	s.telecom = s.NewAttestor(domain)
 	s.alice = s.NewPassport()
 	s.origin = attest.BaseURLForDomain(domain)
 
@@ -173,7 +173,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 			Levels:   []string{"strong"},
 			Names:    map[string]string{"phone_number": "msisdn"},
 		},
-		Resolver: s.Resolver(),
+		Resolver: s.NewResolver(),
 		Log:      slog.New(slog.DiscardHandler),
 		Now:      s.Now,
 		OnLogin:  func(result string) { s.result.Store(result) },

@@ -160,8 +160,8 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
-		good := s.world.Attestor("good.example")
-		suspended := s.world.Attestor("bad.example")
+		good := s.world.NewAttestor("good.example")
+		suspended := s.world.NewAttestor("bad.example")
 		for _, attestor := range []*gatetest.Organisation{&good, &suspended, nil} {
 			p := s.world.NewPassport()
 			c := s.storeAnswer(p, s.vault, "answer", answer(0, 0))

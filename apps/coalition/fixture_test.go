@@ -49,7 +49,7 @@ func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 		now:   time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
 	}
 
-	r := w.Resolver()
+	r := w.NewResolver()
 	s.config = Config{
 		Signer:    s.self.Signer,
 		Company:   company.New(s.self.Signer, r, company.Options{Transport: w.Transport}),

@@ -68,7 +68,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 	if err != nil {
 		return err
 	}
-	return out.End()
+	return out.WriteEndFrame()
 }
 
 // VerifyBackup reads the whole backup, and returns an error if it is damaged or truncated.
@@ -85,7 +85,7 @@ func readHeader(in *frames.Reader) (b BackupInfo, _ error) {
 	if !in.MatchMagic(backupMagic) {
 		return b, errors.New("this is not the backup of a connector")
 	}
-	if in.Next() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
+	if in.ReadFrame() != nil || in.Kind != frameHeader || json.Unmarshal(in.Value, &b) != nil {
 		return b, frames.ErrDamaged
 	}
 	return b, nil
@@ -99,7 +99,7 @@ func readBackup(backup io.Reader, row func(key string, value []byte) error) (Bac
 	}
 
 	for ; ; b.Rows++ {
-		switch err := in.Next(); {
+		switch err := in.ReadFrame(); {
 		case err != nil:
 			return b, frames.ErrDamaged
 		case in.Kind == frames.EndFrameKind && b.Rows > 0:

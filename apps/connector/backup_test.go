@@ -146,7 +146,7 @@ func TestLoginKeysAreNeitherBackedUpNorRestored(t *testing.T) {
 	out.WriteFrame(frameRow, keyRow, []byte("leaked"))
 
 	to := newRows(t, nil)
-	err := out.End()
+	err := out.WriteEndFrame()
 	if err == nil {
 		_, err = Restore(t.Context(), &earlier, to)
 	}

@@ -19,7 +19,7 @@ const healthEvery = 5 * time.Second
 
 // Checks returns the connector's readiness checks. Only the store check can fail. The others only warn, because a connector that
 // cannot sign anyone in must still receive revocations.
-func (c *Connector) Checks() readiness.List {
+func (c *Connector) Checks() readiness.CheckList {
 	var webhooks []string
 	hooks := c.Webhooks.Stats()
 	for _, a := range c.Store.Applications() {
@@ -30,7 +30,7 @@ func (c *Connector) Checks() readiness.List {
 	vaults := c.Updates.Stats().VaultsFailing
 	last := cmp.Or(c.health.last.Load(), new(healthResult))
 
-	return readiness.List{
+	return readiness.CheckList{
 		readiness.Fail.Check("store", last.storeErr),
 		readiness.Warn.NewCheckFromMessages("storage", last.storeWarnings...),
 		readiness.Warn.NewConditionalCheck("sign-in", last.record != "", "nobody can sign in: "+last.record),

@@ -96,7 +96,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 		shop.Uses[0].Class = append(shop.Uses[0].Class, sh.Class)
 	}
 
-	shop.Update()
+	shop.PublishChanges()
 	shop.Accredit(registry.OrgActive, 1)
 
 	write := func(name string, content []byte) string {
@@ -245,7 +245,7 @@ func (s *fixture) log() string {
 	for _, p := range s.connectors {
 		p.mu.Lock()
 		for _, run := range p.runs {
-			all.WriteString(run.Log())
+			all.WriteString(run.CapturedOutput())
 		}
 		p.mu.Unlock()
 	}
@@ -303,7 +303,7 @@ func (p *process) end(signal os.Signal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.up {
-		p.runs[len(p.runs)-1].Stop(signal)
+		p.runs[len(p.runs)-1].SignalAndWait(signal)
 		p.up = false
 	}
 }

@@ -47,7 +47,7 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 //
 // AssignFolder is idempotent. A new assignment fails unless the registry proves that the passport is active.
 func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
-	if err := rows.ReadOnlyMode(g.config.ReadOnly).Check(); err != nil {
+	if err := rows.ReadOnlyMode(g.config.ReadOnly).CheckWritable(); err != nil {
 		return MappedFolder{}, err
 	}
 	if err := g.folders.RequireActivePassport(ctx, passport, folderName); err != nil {
@@ -108,7 +108,7 @@ func (g *Gate) RemoveFile(ctx context.Context, filePath string) error {
 func (g *Gate) RotateTokenSecret(ctx context.Context) error { return g.secrets.Rotate(ctx) }
 
 // PromoteRestoredStore declares that this gate's restored or copied store permanently replaces the original. Until the store is
-// promoted, Gate.Checks reports a warning, and background jobs delete nothing at an upstream or in shared blob storage such as a
+// promoted, Gate.ReadinessChecks reports a warning, and background jobs delete nothing at an upstream or in shared blob storage such as a
 // bucket.
 //
 // One call covers all gates that share the store. PromoteRestoredStore is idempotent, and can take half a minute. It fails if the
@@ -131,7 +131,7 @@ func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) 
 }
 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.
-func (g *Gate) DamagedFileCount() int64 { return g.damages.Count() }
+func (g *Gate) DamagedFileCount() int64 { return g.damages.DamagedFileCount() }
 
 // FindOrphanedData finds the blobs and upstream folders that no row refers to. It returns those of the given passport, or of all
 // passports if the argument is empty. It scans all blobs, and changes nothing. The error is errors.ErrUnsupported if the upstream

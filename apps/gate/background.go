@@ -29,14 +29,14 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.guard.KeepMarkerFileUpdated(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
-			_, _ = g.guard.Check(ctx) // Gate.Checks reports failures
+			_, _ = g.guard.Check(ctx) // Gate.ReadinessChecks reports failures
 			return nil
 		})
 	})
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.RefreshRecord(ctx)
-			_ = g.secrets.PersistSecretRevocation(ctx) // Gate.Checks reports a failing store
+			_ = g.secrets.PersistSecretRevocation(ctx) // Gate.ReadinessChecks reports a failing store
 			return nil
 		})
 	})
@@ -77,7 +77,7 @@ func (g *Gate) startGrantFeed(ctx context.Context) {
 	}
 	options := grantfeed.NotifierOptions{Provider: g.config.Provider, Transport: g.config.NoticeTransport, Now: g.now, Log: g.config.Log}
 	n := grantfeed.NewNotifier(options, func(ctx context.Context, company registry.ID) grant.Party {
-		return g.parties.Get(ctx, company).PartyIfFresh(g.config.Outage, g.now())
+		return g.parties.LookUp(ctx, company).PartyIfFresh(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {
 		defer n.Close()

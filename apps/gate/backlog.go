@@ -54,7 +54,7 @@ func readBacklog(ctx context.Context, s rows.Store) (b MaintenanceBacklog, _ err
 	return b, err
 }
 
-// backlogWarnings returns warnings about overdue background work, for Gate.Checks.
+// backlogWarnings returns warnings about overdue background work, for Gate.ReadinessChecks.
 func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
 	_ = s.View(ctx, func(t *rows.Txn) error { // Checks reports store errors itself
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {

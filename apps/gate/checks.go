@@ -21,12 +21,12 @@ const (
 	checkTimeout = 5 * time.Second
 )
 
-// Checks runs the gate's readiness checks, which do I/O. A check fails if the gate cannot serve requests at all, or cannot store
+// ReadinessChecks runs the gate's readiness checks, which do I/O. A check fails if the gate cannot serve requests at all, or cannot store
 // a revocation. After a failure, the remaining checks are skipped. A gate that has only warnings should stay in service, because
 // holders can still revoke their grants there. The messages are meant for the operator, and can contain internal addresses.
-func (g *Gate) Checks(ctx context.Context) readiness.List {
+func (g *Gate) ReadinessChecks(ctx context.Context) readiness.CheckList {
 	journalWarnings, err := g.guard.Check(ctx)
-	list := readiness.List{readiness.Fail.Check("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}
+	list := readiness.CheckList{readiness.Fail.Check("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}
 	if list.Err() != nil {
 		return list
 	}
@@ -61,7 +61,7 @@ func (g *Gate) Checks(ctx context.Context) readiness.List {
 		readiness.Warn.NewConditionalCheck("disk-space", !g.config.HasRoom(), "the disk is nearly full: uploads are refused"))
 }
 
-// storeHealth checks the database, the bucket and the upstream for Gate.Checks, and caches the warnings.
+// storeHealth checks the database, the bucket and the upstream for Gate.ReadinessChecks, and caches the warnings.
 type storeHealth struct {
 	upstream files.UpstreamFolders
 

@@ -45,7 +45,7 @@ type Customers struct {
 // IssueInvitations issues invitations, and returns a result for each request. An invitation may name existing folders at the
 // upstream. The holder who redeems it is assigned those folders, as with Gate.AssignFolder.
 func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
-	if err := cs.readOnly.Check(); err != nil {
+	if err := cs.readOnly.CheckWritable(); err != nil {
 		return nil, err
 	}
 	return cs.folders.IssueInvitations(ctx, batch)
@@ -139,7 +139,7 @@ func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, ed
 		row := accounts.ReadCustomer(t, passport)
 		edit(&row.Profile)
 		t.Put(rows.PrefixCustomer+string(passport), row)
-		return cmp.Or(cs.readOnly.Check(), row.Profile.Check())
+		return cmp.Or(cs.readOnly.CheckWritable(), row.Profile.Validate())
 	})
 }
 
@@ -147,7 +147,7 @@ func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, ed
 // HTTP route, because such a route would let a thief with the customer's device destroy the data. After a restore, replaying the
 // revocation journal purges the same versions again.
 func (cs *Customers) PurgeTrash(ctx context.Context, passport registry.ID) error {
-	if err := cs.readOnly.Check(); err != nil {
+	if err := cs.readOnly.CheckWritable(); err != nil {
 		return err
 	}
 	if _, err := cs.read(ctx, passport); err != nil {

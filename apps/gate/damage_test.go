@@ -166,7 +166,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
 		s.equal("gone is marked as damaged", s.item("gone").Damaged, true)
 		s.equal("a.txt is marked as damaged", s.item("a.txt").Damaged, false)
-		s.contains(strings.Join(warningsOf(s.vault.Gate.Checks(ctx)), " "), "damaged files: 5")
+		s.contains(strings.Join(warningsOf(s.vault.Gate.ReadinessChecks(ctx)), " "), "damaged files: 5")
 
 		// Repair one file, overwrite another, and remove a third.
 		s.setBlob(blobs["large-changed"], large)

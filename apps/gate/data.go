@@ -79,7 +79,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 
 	writable := func() error { return h.moves.CheckWritable(c.r.Context(), at) }
 	stillAuthorized := func() error {
-		_, err := h.tokens.Verify(c.r.Context(), c.from, tokens.RecentProof, who.Token)
+		_, err := h.tokens.VerifyTokenKey(c.r.Context(), c.from, tokens.RecentProof, who.Token)
 		return err
 	}
 
@@ -149,7 +149,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 
 	w := &transfer{call: c}
 	w.SetAccessChecks(nil, func() error {
-		_, err := h.tokens.Verify(ctx, c.from, tokens.RecentProof, who.Token)
+		_, err := h.tokens.VerifyTokenKey(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
 	err = blobs.ServeFile(w, c.r, rows.FileLocation{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)

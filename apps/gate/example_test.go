@@ -59,7 +59,7 @@ func Example() {
 		log.Fatal(err)
 	}
 	defer g.Close()
-	if err := g.Checks(ctx).Err(); err != nil {
+	if err := g.ReadinessChecks(ctx).Err(); err != nil {
 		log.Fatal(err)
 	}
 	server.Config.Handler = g

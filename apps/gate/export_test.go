@@ -45,7 +45,7 @@ func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Pr
 }
 
 // bearer decodes the access token of a request.
-func (g *Gate) bearer(c *call) (tokens.Bearer, error) {
+func (g *Gate) bearer(c *call) (tokens.BearerToken, error) {
 	return g.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
 }
 
@@ -115,7 +115,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	if err != nil {
 		return nil, err
 	}
-	originals := map[string]tokens.Bearer{}
+	originals := map[string]tokens.BearerToken{}
 	for i := range n {
 		token := tokenOf(i)
 		originals[token], err = g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + token}}}})

@@ -341,7 +341,7 @@ func TestFullDiskBlocksUploadsButNotRevocations(t *testing.T) {
 		g := s.giveGrant(nil)
 		full.Store(true)
 		s.wantReason(vault.Full, s.put("b", "b"))
-		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 1)
+		s.equal("warnings", len(warningsOf(s.vault.Gate.ReadinessChecks(t.Context()))), 1)
 		s.equal("cause", s.put("b", "b").(*grant.Error).CauseCode(), "disk-full")
 		s.noError(errOf(s.holder().Revoke(t.Context(), g.Name)))
 	})

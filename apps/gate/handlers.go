@@ -366,7 +366,7 @@ func (h *handlers) listGrantFeed(c *call) error {
 		return grant.Errorf(vault.Invalid, "the query parameter 'rewind' is invalid: expected 'short', or no such parameter")
 	}
 
-	news, err := h.feed.List(c.r.Context(), who.ID, after, rewind == "short")
+	news, err := h.feed.ReadPage(c.r.Context(), who.ID, after, rewind == "short")
 	if err != nil {
 		return err
 	}

@@ -184,7 +184,7 @@ func TestGateReturns503DuringBucketOutage(t *testing.T) {
 		warns := func(of string) {
 			t.Helper()
 			s.AdvanceClock(11 * time.Second) // after this time, the gate checks the bucket again
-			if got := strings.Join(warningsOf(g.Checks(t.Context())), "\n"); !strings.Contains(got, of) {
+			if got := strings.Join(warningsOf(g.ReadinessChecks(t.Context())), "\n"); !strings.Contains(got, of) {
 				t.Errorf("the warnings are %q, want %q", got, of)
 			}
 		}

@@ -58,7 +58,7 @@ func endpointsAt(urls ...string) (endpoints []registry.Endpoint) {
 func (s *movingVault) list(urls ...string) {
 	time.Sleep(time.Second) // virtual time
 	s.vault.Endpoints = endpointsAt(urls...)
-	s.vault.Update()
+	s.vault.PublishChanges()
 }
 
 // sessionAt returns a session for a client that takes the given URL as the provider's first endpoint. The client checks the
@@ -183,7 +183,7 @@ func TestUnknownGateURLsDoNotCauseLookupFlood(t *testing.T) {
 
 		// Despite the limit on lookups, the gate notices a real move within the same second.
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
-		s.vault.Update()
+		s.vault.PublishChanges()
 		s.equal("status", s.tokenStatus(newURL, newURL), http.StatusOK)
 	})
 }
@@ -204,7 +204,7 @@ func TestGateLogsChangeOfProviderURLOrStatus(t *testing.T) {
 
 		expectOnce("standing=active")
 		s.vault.Endpoints = endpointsAt(newURL)
-		s.vault.Update()
+		s.vault.PublishChanges()
 		expectOnce(`level=INFO msg="gate URL changed" issuer=` + newURL)
 		s.vault.Accredit(registry.OrgSuspended, 1)
 		expectOnce(`level=INFO msg="provider status" provider=` + string(s.vault.ID) + " standing=suspended")
@@ -224,16 +224,16 @@ func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
 		}
 
 		s.vault.Endpoints = endpointsAt(newURL)
-		s.vault.Update()
+		s.vault.PublishChanges()
 		expect(time.Minute, false)
 
 		s.vault.Rotation = append(s.vault.Rotation, testkit.Key().Public().Multikey())
-		s.vault.Update()
+		s.vault.PublishChanges()
 		expect(time.Minute, true)
 
 		// Neither a restart nor a later update hides the change.
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
-		s.vault.Update()
+		s.vault.PublishChanges()
 		s.restart(func(*gate.Config) {})
 		expect(71*time.Hour, true)
 		expect(2*time.Hour, false)

@@ -142,7 +142,7 @@ func (s *journalScene) snapshot() (rollBack func(newConnection bool)) {
 // rejects client assertions issued in the same second as a rollback.
 func (s *journalScene) checkForRollback() {
 	s.Helper()
-	s.noError(s.vault.Gate.Checks(s.Context()).Err())
+	s.noError(s.vault.Gate.ReadinessChecks(s.Context()).Err())
 	s.AdvanceClock(3 * time.Second)
 }
 
@@ -464,7 +464,7 @@ func TestRevocationTakesEffectWhenStoreIsFull(t *testing.T) {
 			s.wantReason(vault.Full, refusal)
 			s.equal("the refusal says that it has ended, also at other gates", refusal.(*grant.Error).Ended, false)
 			s.wantReason(grant.Revoked, s.read(shop))
-			if err := s.vault.Gate.Checks(ctx).Err(); !errors.Is(err, storage.ErrFull) {
+			if err := s.vault.Gate.ReadinessChecks(ctx).Err(); !errors.Is(err, storage.ErrFull) {
 				t.Errorf("restart=%t: Ready = %v, want %v", restart, err, storage.ErrFull)
 			}
 			if restart {
@@ -497,7 +497,7 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 
 		// Corrupt the first revocation in the journal.
 		s.noError(os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
-		s.equal("warnings", len(warningsOf(s.start("a").Checks(t.Context()))), 1)
+		s.equal("warnings", len(warningsOf(s.start("a").ReadinessChecks(t.Context()))), 1)
 		s.checkForRollback()
 		s.wantReason(grant.Paused, s.read(s.shopSession(first)))
 		s.wantReason(grant.Revoked, s.read(s.shopSession(last)))
@@ -530,7 +530,7 @@ func TestRevocationReceiptIsSignedAgainAfterKeyIsRetired(t *testing.T) {
 		// The provider retires the gate's key. Revocations still work, but their receipts do not verify.
 		next := s.vault.AddKey("next", registry.UseSign, jws.ES256)
 		s.vault.Keys[0].Retired = new(s.Now().Unix())
-		s.vault.Update()
+		s.vault.PublishChanges()
 		s.ExpireCaches()
 		for _, g := range []*grant.Grant{asked, listed} {
 			s.wantReason(grant.KeyGone, must(s.holder().Revoke(ctx, g.Name)).Verify(&s.vault.Record.Record))

@@ -134,7 +134,7 @@ func BenchmarkOldGateFirstStart(b *testing.B) {
 			var g *gate.Gate
 			start.measure(func() {
 				g = must(gate.New(b.Context(), c))
-				warningsOf(g.Checks(b.Context()))
+				warningsOf(g.ReadinessChecks(b.Context()))
 			})
 			v.noError(g.Close())
 		}

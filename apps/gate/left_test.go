@@ -20,7 +20,7 @@ import (
 // leave removes Alice's strand from her passport without telling the gate, as a move away from an unreachable vault does.
 func (s *scene) leave() {
 	s.alice.Strands = []registry.Digest{}
-	s.alice.Update()
+	s.alice.PublishChanges()
 }
 
 func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
@@ -107,7 +107,7 @@ func TestGrantSurvivesRemovalOfOneMovedFolder(t *testing.T) {
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases)
 		g := s.giveGrant(func(c *grant.Content) { c.Paths = []string{s.path, other.Strand.Path} })
 		s.alice.Strands = []registry.Digest{other.Digest}
-		s.alice.Update()
+		s.alice.PublishChanges()
 
 		s.noError(s.vault.Gate.RemoveFolder(t.Context(), s.path))
 		s.noError(errOf(s.shopSession(g).Token(t.Context())))

@@ -187,7 +187,7 @@ type prunedDir struct {
 	denied   atomic.Bool
 }
 
-func (d *prunedDir) PruneHeartbeat(context.Context, string) (int, error) {
+func (d *prunedDir) DeleteOldHeartbeats(context.Context, string) (int, error) {
 	d.attempts.Add(1)
 	if d.denied.Load() {
 		return 0, errors.New("access denied")

@@ -56,7 +56,7 @@ func onHeartbeatDir(t *testing.T) storeScene {
 // wantWarning checks whether one of the gate's readiness warnings contains the given text.
 func (s *scene) wantWarning(g *gate.Gate, text string, want bool) {
 	s.Helper()
-	if got := strings.Join(warningsOf(g.Checks(s.Context())), "\n"); strings.Contains(got, text) != want {
+	if got := strings.Join(warningsOf(g.ReadinessChecks(s.Context())), "\n"); strings.Contains(got, text) != want {
 		s.Fatalf("got the warnings %q, want one with %q: %t", got, text, want)
 	}
 }
@@ -172,7 +172,7 @@ func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 		s.noError(s.startIdleGate(c).PromoteRestoredStore(t.Context()))
 		time.Sleep(2 * time.Minute)
 		s.equal("stored files", s.storedFiles(), "")
-		s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(t.Context()))), 0) // two gates that share a store are not a conflict
+		s.equal("warnings", len(warningsOf(s.vault.Gate.ReadinessChecks(t.Context()))), 0) // two gates that share a store are not a conflict
 	})
 }
 
@@ -285,4 +285,4 @@ func TestRestoreOverwritesBlobOnlyWithVerifiedContent(t *testing.T) {
 }
 
 // warningsOf returns the warnings among readiness checks. It panics if a check has failed.
-func warningsOf(checks readiness.List) []string { return must(checks.Warnings(), checks.Err()) }
+func warningsOf(checks readiness.CheckList) []string { return must(checks.Warnings(), checks.Err()) }

@@ -59,7 +59,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 		// The phone is stolen, and Alice removes its keys. The gate sees the removal, which is then lost in the registry's
 		// restore.
 		s.alice.Record.Record = own
-		s.alice.Update()
+		s.alice.PublishChanges()
 		s.noError(s.read(s.holder()))
 		restore()
 
@@ -74,7 +74,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 
 		// An update by Alice restores the gate's trust.
 		s.alice.Record.Record = own
-		s.alice.Update()
+		s.alice.PublishChanges()
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(live)))
 	})
@@ -87,14 +87,14 @@ func TestRolledBackRecordIsTrustedAfterNextUpdate(t *testing.T) {
 		g := s.giveGrant(nil)
 		restore := backUp()
 		for range 3 {
-			s.alice.Update()
+			s.alice.PublishChanges()
 		}
 		s.noError(s.read(s.holder()))
 		restore()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
 		// One new update by the holder is enough, although three updates were lost.
-		s.alice.Update()
+		s.alice.PublishChanges()
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 		s.noError(s.read(s.holder()))
@@ -113,7 +113,7 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 		restore()
 
 		// An update by the company itself does not lift the suspension that the registry has lost.
-		s.shop.Update()
+		s.shop.PublishChanges()
 		s.ExpireCaches()
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 

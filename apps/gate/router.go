@@ -50,7 +50,7 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	err := rt.route(c)
 	// Meter the file traffic, and attribute it to the customer who owns the data.
 	if received := c.upload.BytesReceived(); c.sent+received > 0 {
-		rt.meter.Add(c.holder, c.sent, received)
+		rt.meter.AddTraffic(c.holder, c.sent, received)
 	}
 	if err == nil {
 		rt.report(c, "", began)
@@ -110,7 +110,7 @@ func (rt *router) route(c *call) error {
 	}
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	if bool(rt.readOnly) && !reading && route != vault.PathToken {
-		return rt.readOnly.Check()
+		return rt.readOnly.CheckWritable()
 	}
 
 	switch {

@@ -190,7 +190,7 @@ func TestReloadedKeyIsNotUsedUntilRegistered(t *testing.T) {
 
 		inFile.Store(new(s.vault.AddKey("next", registry.UseSign, jws.ES256).Key))
 		s.vault.Keys[0].Retired = new(s.Now().Unix())
-		s.vault.Update()
+		s.vault.PublishChanges()
 		expectValidReceipt(0)
 		s.noError(s.read(s.shopSession(s.giveGrant(nil))))
 	})

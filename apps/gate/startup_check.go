@@ -166,7 +166,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 }
 
 // heartbeatAtStartup returns the heartbeat in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is
-// down. If reading the heartbeat fails for another reason, the gate starts, and Gate.Checks reports a warning.
+// down. If reading the heartbeat fails for another reason, the gate starts, and Gate.ReadinessChecks reports a warning.
 func heartbeatAtStartup(ctx context.Context, c Config) (ownership.Heartbeat, error) {
 	bucket, ok := c.Blobs.(storage.HeartbeatStore)
 	if !ok {

@@ -199,13 +199,13 @@ func checkWrongFilesRefused(s storeScene) {
 
 	s.start(right)
 	s.noError(s.read(s.holder()))
-	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
+	s.equal("warnings", len(warningsOf(s.vault.Gate.ReadinessChecks(ctx))), 0)
 
 	// If the holder deletes all files, the file storage is empty but still correct, so the gate must accept it.
 	s.noError(s.holder().DeletePlace(ctx, "purchases", s.path))
 	s.noError(s.vault.Gate.AddLegacyFolderRow(ctx, s.path))
 	s.start(right)
-	s.equal("warnings", len(warningsOf(s.vault.Gate.Checks(ctx))), 0)
+	s.equal("warnings", len(warningsOf(s.vault.Gate.ReadinessChecks(ctx))), 0)
 	s.alice.AddStrand(s.vault, "next", registry.Granted)
 }
 
@@ -227,7 +227,7 @@ func checkUpstreamDataLoss(s *scene) {
 		s.wantReason(vault.UpstreamFailed, err)
 	}
 
-	s.contains(strings.Join(warningsOf(s.vault.Gate.Checks(ctx)), "\n"), "lacks the customers' folders")
+	s.contains(strings.Join(warningsOf(s.vault.Gate.ReadinessChecks(ctx)), "\n"), "lacks the customers' folders")
 	must(s.holder().Revoke(ctx, g.Name))
 }
 
@@ -341,7 +341,7 @@ func checkEmptiedStoreRefused(s storeScene) {
 		return err
 	}))
 
-	s.errorIs(s.vault.Gate.Checks(ctx).Err(), gate.ErrDataMissing)
+	s.errorIs(s.vault.Gate.ReadinessChecks(ctx).Err(), gate.ErrDataMissing)
 	s.errorIs(s.vault.Gate.WriteBackup(ctx, new(bytes.Buffer), true), gate.ErrDataMissing)
 	for _, err := range []error{s.read(holder), errOf(holder.Holder(ctx)), errOf(holder.Revoke(ctx, g.Name))} {
 		s.equal("reason", grant.ReasonOf(err), vault.Unavailable)

@@ -71,7 +71,7 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 // retire marks r.Keys[key] as retired the given duration ago. Alice signs grants with key 0, and authenticates with key 1.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
-	r.Update()
+	r.PublishChanges()
 }
 
 // down returns a step that takes a registry offline, and advances the clock by the given duration. The registry is the one that
@@ -104,7 +104,7 @@ var states = []struct {
 
 	{"grant key removed", func(s *scene) {
 		s.alice.Keys = s.alice.Keys[1:]
-		s.alice.Update()
+		s.alice.PublishChanges()
 	}, grantRefused(grant.KeyGone)},
 	{"another key under its id", func(s *scene) {
 		s.alice.Keys = s.alice.Keys[1:]
@@ -112,7 +112,7 @@ var states = []struct {
 	}, outcomes{token: grant.KeyGone, read: grant.KeyGone, add: grant.KeyGone}},
 	{"grant key under another id", func(s *scene) {
 		s.alice.Keys[0].ID, s.alice.Grant.KeyID = "new", "new"
-		s.alice.Update()
+		s.alice.PublishChanges()
 	}, outcomes{}},
 	{"grant key retired before the deposit", func(s *scene) { s.retire(s.alice.Record, 0, time.Hour) }, grantRefused(grant.KeyGone)},
 	{"grant key retired after the deposit", func(s *scene) { s.retire(s.alice.Record, 0, 0) }, outcomes{deposit: grant.KeyGone}},
@@ -151,11 +151,11 @@ var states = []struct {
 	{"grantee sold", func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) }, grantRefused(grant.EpochChanged)},
 	{"grantee has changed its use", func(s *scene) {
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, gatetest.Health)
-		s.shop.Update()
+		s.shop.PublishChanges()
 	}, grantRefused(grant.UseNotAccredited)},
 	{"grantee has added a use", func(s *scene) {
 		s.shop.Uses = append(s.shop.Uses, registry.Purpose{Purpose: []string{gatetest.Purpose}, Class: []string{gatetest.Health}})
-		s.shop.Update()
+		s.shop.PublishChanges()
 	}, outcomes{}},
 
 	// The maximum age of a registry proof is 5 minutes for writes and for the holder's own reads, an hour for reads under a
@@ -260,7 +260,7 @@ func TestGrantsAndFilesAreRecoverableAfterDeviceTheft(t *testing.T) {
 
 		// The holder recovers the passport, and undeletes everything.
 		s.alice.Keys = ownKeys
-		s.alice.Update()
+		s.alice.PublishChanges()
 		holder := s.holder()
 		for _, d := range must(holder.Deleted(ctx)) {
 			s.noError(holder.Undelete(ctx, d.ID))
@@ -375,7 +375,7 @@ func TestGateAdoptsNewEndpointURLWithoutRestart(t *testing.T) {
 		g := s.giveGrant(nil)
 		s.vault.URL += "people/data/"
 		s.vault.Endpoints[0].URL = s.vault.URL
-		s.vault.Update()
+		s.vault.PublishChanges()
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 		s.equal("issuer", s.vault.Gate.IssuerURL(), s.vault.URL)

@@ -19,7 +19,7 @@ func TestGrantWithHighSSignatureIsNormalisedToLowS(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		signer := s.alice.AddKey("p256", registry.UseGrant, jws.ES256)
-		s.alice.Update()
+		s.alice.PublishChanges()
 		s.ExpireCaches()
 		g := must(s.DraftGrant(s.vault, s.shop, s.path).Sign(signer))
 		high := testkit.EncodeWithHighSSignature(must(jws.Parse([]byte(g.Text()), len(g.Text()))))

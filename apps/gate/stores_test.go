@@ -36,7 +36,7 @@ func TestGateCanStoreFilesOnWebDAVServer(t *testing.T) {
 
 // quirksOf runs "dcann gate check" against an upstream, and returns the reported quirks. It fails the test if any check fails.
 func quirksOf(t *testing.T, v *upstream.Client) (quirks string) {
-	for _, f := range v.Check(t.Context()) {
+	for _, f := range v.RunCompatibilityChecks(t.Context()) {
 		quirks += f.Test + ": " + f.Quirk + "\n"
 		if f.Err != nil {
 			t.Fatalf("%s: %v", f.Test, f.Err)

@@ -103,7 +103,7 @@ func TestRetiredTokenSecretIsRejectedByAllGates(t *testing.T) {
 			s.vault.AddKey("spare", registry.UseSign, jws.Ed25519)
 			return func() {
 				s.vault.Keys = s.vault.Keys[:1] // a key that is removed while in use counts as stolen
-				s.vault.Update()
+				s.vault.PublishChanges()
 				s.ExpireCaches()
 				time.Sleep(11 * time.Second) // a gate polls its provider's record every 5 seconds
 			}

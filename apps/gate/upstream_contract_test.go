@@ -214,7 +214,7 @@ func TestUpstreamCheckDetectsEachContractViolation(t *testing.T) {
 				server := &contractServer{mistake: mistake, recursive: true, files: map[string]string{"/s/a": "a customer's"}}
 				var failures error
 				var notes string
-				for _, f := range upstreamOf(t, server).Check(t.Context()) {
+				for _, f := range upstreamOf(t, server).RunCompatibilityChecks(t.Context()) {
 					failures = errors.Join(failures, f.Err)
 					notes += f.Quirk
 				}
@@ -329,7 +329,7 @@ func checkMoveIsRefused(s *scene, mistake string) {
 
 	s.noError(s.read(s.shopSession(s.giveGrant(nil))))
 	s.AdvanceClock(10 * time.Second)
-	warned := strings.Contains(fmt.Sprint(warningsOf(s.vault.Gate.Checks(ctx))), "run dcann gate check")
+	warned := strings.Contains(fmt.Sprint(warningsOf(s.vault.Gate.ReadinessChecks(ctx))), "run dcann gate check")
 	s.equal("a warning of the failed test", warned, mistake != noFolders)
 }
 

@@ -28,7 +28,7 @@ func TestHarmlessUpstreamQuirksAreTolerated(t *testing.T) {
 				server := &contractServer{mistake: quirk, files: map[string]string{}}
 				s := newUpstreamScene(t, server)
 				var notes string
-				for _, finding := range s.vault.Config.Upstream.Check(t.Context()) {
+				for _, finding := range s.vault.Config.Upstream.RunCompatibilityChecks(t.Context()) {
 					s.noError(finding.Err)
 					notes += finding.Quirk
 				}

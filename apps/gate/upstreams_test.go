@@ -274,7 +274,7 @@ func checkUpstreamOutage(s *scene) {
 	s.equal("a read's outcome is unknown", cause.Of(s.read(holder)) == cause.OutcomeUnknown, false)
 
 	s.AdvanceClock(10 * time.Second)
-	if warnings := warningsOf(s.vault.Gate.Checks(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
+	if warnings := warningsOf(s.vault.Gate.ReadinessChecks(s.Context())); !strings.Contains(fmt.Sprint(warnings), "upstream") {
 		s.Errorf("the warnings are %q, want one of the upstream", warnings)
 	}
 }
@@ -295,12 +295,12 @@ func TestProxy404IsTreatedAsUpstreamOutage(t *testing.T) {
 			dav.ServeHTTP(w, r)
 		})
 
-		s.equal("warnings before the outage", len(warningsOf(s.vault.Gate.Checks(s.Context()))), 0)
+		s.equal("warnings before the outage", len(warningsOf(s.vault.Gate.ReadinessChecks(s.Context()))), 0)
 		down.Store(true)
 		checkUpstreamOutage(s)
 		down.Store(false)
 		s.AdvanceClock(10 * time.Second)
-		s.equal("warnings after the outage", len(warningsOf(s.vault.Gate.Checks(s.Context()))), 0)
+		s.equal("warnings after the outage", len(warningsOf(s.vault.Gate.ReadinessChecks(s.Context()))), 0)
 	})
 }
 

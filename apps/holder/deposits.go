@@ -76,7 +76,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 			continue
 		}
 		var note depositNote
-		if err := walletdir.Read(ds.path(entry.Name()), &note); err != nil {
+		if err := walletdir.ReadJSON(ds.path(entry.Name()), &note); err != nil {
 			return nil, err
 		}
 		g, err := ds.store.parse(note.Grant)
@@ -168,7 +168,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 
 func (ds *deposits) send(ctx context.Context, g *Grant) error {
 	note := depositNote{walletdir.FileFormatVersion, g.Text, ds.device.Wallet.Now().UTC()}
-	if err := walletdir.Write(ds.path(string(g.Name)+".json"), note); err != nil {
+	if err := walletdir.WriteJSON(ds.path(string(g.Name)+".json"), note); err != nil {
 		ds.device.say("WARNING: grant %s was not saved on this machine: %v", g.Name, err)
 	}
 	return ds.grants.send(ctx, g)

@@ -173,7 +173,7 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	dev.Client = home
 	dev.Owner.Registry = home.Base()
 	dev.say("your passport is in country %s now, so this wallet uses the registry at %s", walletdir.HomeCountry(history), home.Base())
-	if dev.Owner.Ready() {
+	if dev.Owner.IsSetUp() {
 		_ = dev.Owner.Write(dev.Wallet.Dir) // if this fails, the next command follows the move again
 	}
 	return history, nil

@@ -47,7 +47,7 @@ func LastExport(dir wallet.Dir) (*ExportSummary, error) {
 }
 
 func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
-	err = walletdir.Read(copyNotePath(dir), &note)
+	err = walletdir.ReadJSON(copyNotePath(dir), &note)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
@@ -173,7 +173,7 @@ func (ex *Exporter) write(ctx context.Context, e *export, sources []source) (*Ex
 	if made.Whole || !hidesWholeCopy {
 		note.V = walletdir.FileFormatVersion
 		note.Last = made
-		if err := walletdir.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
+		if err := walletdir.WriteJSON(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
 			ex.device.say("WARNING: the wallet could not record that this copy was exported: %v", err)
 		}
 	}
@@ -273,7 +273,7 @@ func (ex *Exporter) addGrants(ctx context.Context, e *export) error {
 		return err
 	}
 
-	grants, unreached := ex.grants.History(ctx)
+	grants, unreached := ex.grants.FindIncludingEnded(ctx)
 	grants = slices.DeleteFunc(grants, (*Grant).opaque)
 	var providers []registry.ID
 	for _, g := range grants {

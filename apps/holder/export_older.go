@@ -137,5 +137,5 @@ func noteDeletion(dev *Device, s registry.Strand, name string) {
 		note.Deleted = map[string]time.Time{}
 	}
 	note.Deleted[fileKey(s, name)] = dev.Wallet.Now()
-	_ = walletdir.Write(copyNotePath(dev.Wallet.Dir), note)
+	_ = walletdir.WriteJSON(copyNotePath(dev.Wallet.Dir), note)
 }

@@ -37,9 +37,9 @@ func (gr *Grants) expiryUnconfirmed(g *Grant) bool {
 	return g.Status == string(grant.Expired) && g.held == lifecycle.Unknown && !timeKnown
 }
 
-// History is like Find, but includes a company's ended grants. Without searchWords, it returns all grants. It also queries
+// FindIncludingEnded is like Find, but includes a company's ended grants. Without searchWords, it returns all grants. It also queries
 // the holder's former vaults, since another device may have issued grants there.
-func (gr *Grants) History(ctx context.Context, searchWords ...string) ([]*Grant, error) {
+func (gr *Grants) FindIncludingEnded(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.providers(), searchWords)
 }
 

@@ -169,7 +169,7 @@ func (st *grantStore) loadReceipts(g *Grant) error {
 	}
 
 	var file grantFile[[]string]
-	if err := walletdir.Read(st.path(g), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := walletdir.ReadJSON(st.path(g), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 
@@ -216,5 +216,5 @@ func (st *grantStore) write(g *Grant) error {
 		file.Receipts = append(file.Receipts, r.Text())
 	}
 
-	return walletdir.Write(st.path(g), file)
+	return walletdir.WriteJSON(st.path(g), file)
 }

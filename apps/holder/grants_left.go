@@ -38,12 +38,12 @@ func (fp *formerFolders) open() error {
 	fp.undone = fp.record.undoneStrands()
 
 	var file leftFile
-	if err := walletdir.Read(fp.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := walletdir.ReadJSON(fp.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	fp.left = slices.DeleteFunc(slices.Clone(file.Places), fp.record.has)
 	if len(fp.left) < len(file.Places) {
-		return walletdir.Write(fp.path(), leftFile{walletdir.FileFormatVersion, fp.left})
+		return walletdir.WriteJSON(fp.path(), leftFile{walletdir.FileFormatVersion, fp.left})
 	}
 	return nil
 }
@@ -55,14 +55,14 @@ func (fp *formerFolders) leave(s registry.Strand) error {
 		return err
 	}
 	fp.left = append(fp.left, s)
-	return walletdir.Write(fp.path(), leftFile{walletdir.FileFormatVersion, fp.left})
+	return walletdir.WriteJSON(fp.path(), leftFile{walletdir.FileFormatVersion, fp.left})
 }
 
 // toEnd reports whether this device must end a grant because the device has moved the grant's strands to another vault.
 func (fp *formerFolders) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
-// behind reports whether a grant has no strands left, because of a finished move or a recovery. An honest gate then denies all
-// access under the grant.
+// behind reports whether a finished move or a recovery has taken all of a grant's strands away from the grant's vault. An honest
+// gate then denies all access under the grant.
 func (fp *formerFolders) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
 }

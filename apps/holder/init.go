@@ -68,7 +68,7 @@ func (dev *Device) CreateWalletAndPassport(ctx context.Context, saveSheet func(s
 
 func (dev *Device) mayInit(o walletdir.Owner) error {
 	switch {
-	case o.Ready():
+	case o.IsSetUp():
 		return advice.DirectoryInUse.Wrap(invalid("the wallet directory %s has a passport already, %s", dev.Wallet.Dir, o.Passport))
 	case o.Unfinished == "recover":
 		return advice.DirectoryInUse.Wrap(o.UnfinishedSetupError(dev.Wallet.Dir))

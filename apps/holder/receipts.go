@@ -49,10 +49,10 @@ type Receipts struct {
 	store   *grantStore
 }
 
-// Check fetches, verifies and saves the receipts of grants. The result is valid even if there is an error. The error
+// FetchAndVerify fetches, verifies and saves the receipts of grants. The result is valid even if there is an error. The error
 // reports unreachable vaults, and has the kind Unverifiable if a receipt is forged, is missing or breaks its hash
 // chain.
-func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (report ReceiptReport, errs error) {
+func (rc *Receipts) FetchAndVerify(ctx context.Context, grants []*Grant) (report ReceiptReport, errs error) {
 	var providers []registry.ID
 	for _, g := range grants {
 		if g.held != lifecycle.Unknown {
@@ -178,7 +178,7 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 
 	var lines []debts.Line
 	for _, grants := range byVault {
-		_, err := rc.Check(ctx, grants)
+		_, err := rc.FetchAndVerify(ctx, grants)
 		errs = errors.Join(errs, err)
 		for _, g := range grants {
 			line := debts.NewGrantDebt(g.Name, &g.grant.Content, g.receipts, rc.device.now())

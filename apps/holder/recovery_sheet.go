@@ -32,7 +32,7 @@ func (re *Recovery) deviceKeys(old jws.Multikey, next *PendingRecoverySheet) (ke
 	switch {
 	case !next.replaces(old, re.record.current), dev.Owner.Unfinished == "recover":
 		return dev.begin("recover")
-	case !dev.Owner.Ready():
+	case !dev.Owner.IsSetUp():
 		return keys{}, replacedElsewhere(next)
 	}
 	dev.Owner.NewKeys = dev.Owner.Keys

@@ -29,7 +29,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	chosen []TrashItem) ([]TrashItem, error) {
 	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")
 	var note undeleteNote
-	switch err := walletdir.Read(path, &note); {
+	switch err := walletdir.ReadJSON(path, &note); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil:
 		return nil, err
@@ -57,7 +57,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 		}
 		note.Replaces = now.SHA256
 	}
-	if err := walletdir.Write(path, note); err != nil {
+	if err := walletdir.WriteJSON(path, note); err != nil {
 		return nil, err
 	}
 

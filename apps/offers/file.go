@@ -125,8 +125,8 @@ func (f *File) OffersByID(ids []string) (offers []*grant.Offer, _ error) {
 	return offers, nil
 }
 
-// Put adds an offer, or replaces the offer with the same id. Any error is a FileError, which may wrap ErrTooManyOffers.
-func (f *File) Put(o *grant.Offer, now time.Time) error {
+// PutOffer adds an offer, or replaces the offer with the same id. Any error is a FileError, which may wrap ErrTooManyOffers.
+func (f *File) PutOffer(o *grant.Offer, now time.Time) error {
 	all := f.Offers()
 	if i := slices.IndexFunc(all, func(old *grant.Offer) bool { return old.Company != o.Company }); i >= 0 {
 		return fileErrorf("the file %s has offers of another company, %s: expected one file for each company", f.Path, all[i].Company)

@@ -121,10 +121,10 @@ func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
 	adminrpc.WriteError(w, r, registry.Errorf(registry.Unavailable, "not ready: %v", *p.waiting.Load()))
 }
 
-func (p *proved) checks() readiness.List {
+func (p *proved) checks() readiness.CheckList {
 	parts := p.parts.Load()
 	if parts == nil {
-		return readiness.List{readiness.Fail.Check("key", *p.waiting.Load())}
+		return readiness.CheckList{readiness.Fail.Check("key", *p.waiting.Load())}
 	}
 	return append(parts.Checks(), readiness.Fail.Check("key"))
 }

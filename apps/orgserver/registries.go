@@ -59,8 +59,8 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 
 // checks returns the readiness checks for the cache, the trust file and the root zone. The "fault" argument is the readiness
 // level to report for a damaged cache (see server.Parts.FaultLevel).
-func (r *TrustedRegistries) checks(fault readiness.Level) readiness.List {
-	list := readiness.List{
+func (r *TrustedRegistries) checks(fault readiness.Level) readiness.CheckList {
+	list := readiness.CheckList{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
 		readiness.Warn.NewCheckFromMessages("trust", r.File.Warnings()...),
 	}

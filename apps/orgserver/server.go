@@ -77,7 +77,7 @@ func (s *Server) Open(ctx context.Context, open OpenAppFunc) (*server.Parts, err
 	parts.Close = closeAll
 	parts.HideDetails = true
 	parts.AnnouncesLater = true
-	parts.Checks = func() readiness.List { return append(s.Registries.checks(own.FaultLevel), own.Checks()...) }
+	parts.Checks = func() readiness.CheckList { return append(s.Registries.checks(own.FaultLevel), own.Checks()...) }
 	parts.Jobs = append(parts.Jobs, server.AsJob(s.watch))
 	if r := s.Registries; r.zone != nil {
 		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.NewRefreshLogger(r.zone, s.Log)) }

@@ -34,7 +34,7 @@ func newCustomer(t *testing.T) *customer {
 	v := w.Vault(nil)
 	org := w.Company(nil)
 	alice := w.NewPassport()
-	r := w.Resolver()
+	r := w.NewResolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 
 	// Alice has one old purchase, and two dated far in the future so that they are always recent. One recent purchase is in
@@ -118,11 +118,11 @@ func TestRemovingDeviceEndsOnlyItsSession(t *testing.T) {
 		phone.cookies = map[string]string{}
 		alice := tablet.alice
 		key := alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
-		alice.Update()
+		alice.PublishChanges()
 		phone.signIn(key, g, "2 purchases since")
 
 		alice.Keys = alice.Keys[:len(alice.Keys)-1]
-		alice.Update()
+		alice.PublishChanges()
 		phone.visit(next.method, next.address, "We have signed you out")
 		phone.visit("GET", "/read", "not connected")
 		tablet.visit("GET", "/", "2 purchases since")

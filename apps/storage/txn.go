@@ -20,8 +20,8 @@ type Txn struct {
 // Err returns the transaction's first error, or nil.
 func (t *Txn) Err() error { return t.err }
 
-// Fail records err as the transaction's error, unless err is nil or the transaction has already failed.
-func (t *Txn) Fail(err error) {
+// RecordError records err as the transaction's error, unless err is nil or the transaction has already failed.
+func (t *Txn) RecordError(err error) {
 	if t.err == nil {
 		t.err = err
 	}
@@ -54,13 +54,13 @@ func (t *Txn) GetBytes(key string) ([]byte, bool) {
 
 // Decode decodes a row's value into target, and reports whether the transaction is still free of errors.
 func (t *Txn) Decode(key string, encoded []byte, target any) bool {
-	t.Fail(t.Codec.Decode(key, encoded, target))
+	t.RecordError(t.Codec.Decode(key, encoded, target))
 	return t.err == nil
 }
 
 func (t *Txn) Put(key string, v any) {
 	value, err := t.Codec.Encode(key, v)
-	t.Fail(err)
+	t.RecordError(err)
 	if t.err == nil {
 		t.err = t.Tx.Put(key, value)
 	}
@@ -89,7 +89,7 @@ func ScanRows[V any](t *Txn, prefix, afterKey, beforeKey string, limit int) (row
 		afterKey = prefix + afterKey
 	}
 
-	t.Fail(t.Reader.Scan(prefix, afterKey, func(key string, value []byte) bool {
+	t.RecordError(t.Reader.Scan(prefix, afterKey, func(key string, value []byte) bool {
 		if beforeKey != "" && key[len(prefix):] >= beforeKey {
 			return false
 		}

@@ -26,7 +26,7 @@ func (b *slowBrowser) Write(p []byte) (int, error) {
 
 // checkCrowd checks that the host can serve 200 browsers at once. They share one IP address and a slow link, and each loads the
 // page for a company's request.
-func checkCrowd(t *testing.T, h *Host) {
+func checkCrowd(t *testing.T, h *Server) {
 	paths := []string{"/", pathFacts, pathVocabulary}
 	for _, match := range regexp.MustCompile(`href="(/[^"]+)"`).FindAllSubmatch(h.files["/"].text, -1) {
 		paths = append(paths, string(match[1]))

@@ -56,7 +56,7 @@ type country struct {
 }
 
 // facts serves the list of countries, and the current time, which lets the page detect a wrong clock.
-func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
+func (h *Server) facts(w http.ResponseWriter, r *http.Request) error {
 	all := h.resolver.Countries(r.Context())
 	h.attestors.prefetch(all) // every visit starts here, so begin the slow attestor scan early
 
@@ -73,7 +73,7 @@ func (h *Host) facts(w http.ResponseWriter, r *http.Request) error {
 
 // keyring serves all current and past keys of an organisation. The page uses these keys to verify receipts. For a deactivated
 // provider, the response also has the provider's last endpoints.
-func (h *Host) keyring(w http.ResponseWriter, r *http.Request) error {
+func (h *Server) keyring(w http.ResponseWriter, r *http.Request) error {
 	id, err := registry.ParseID(strings.TrimPrefix(r.URL.Path, pathKeyrings))
 	if err != nil {
 		return err

@@ -22,7 +22,7 @@ import (
 )
 
 // newHost returns a host that trusts these countries. Their registries do not exist, because no test queries them.
-func newHost(t *testing.T, name string, countries ...string) *Host {
+func newHost(t *testing.T, name string, countries ...string) *Server {
 	t.Helper()
 	var text []byte
 	for _, c := range countries {
@@ -58,7 +58,7 @@ func newHost(t *testing.T, name string, countries ...string) *Host {
 }
 
 // get sends a GET request to the host. header alternates between header names and values.
-func get(h *Host, url string, header ...string) *httptest.ResponseRecorder {
+func get(h *Server, url string, header ...string) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(http.MethodGet, "http://"+url, nil)
 	answer := httptest.NewRecorder()
 	for pair := range slices.Chunk(header, 2) {
@@ -76,7 +76,7 @@ func TestUnknownHostNameOrPathIsRejected(t *testing.T) {
 	public := newHost(t, "wallet.example", "fr")
 
 	tests := []struct {
-		host   *Host
+		host   *Server
 		url    string
 		status int
 	}{
@@ -130,7 +130,7 @@ func TestStaticFilesAreServedWithCorrectHeaders(t *testing.T) {
 	t.Run("reach a crowd behind one address", func(t *testing.T) { checkCrowd(t, h) })
 }
 
-func checkDigestsAndCompression(t *testing.T, h *Host) {
+func checkDigestsAndCompression(t *testing.T, h *Server) {
 	for path, f := range h.files {
 		plain := get(h, LocalHostname+path, "Accept-Encoding", "gzip;q=0")
 		packed := get(h, LocalHostname+path, "Accept-Encoding", "br, gzip")
@@ -154,7 +154,7 @@ func checkDigestsAndCompression(t *testing.T, h *Host) {
 	}
 }
 
-func checkContentTypes(t *testing.T, h *Host) {
+func checkContentTypes(t *testing.T, h *Server) {
 	for name, want := range map[string]string{"manifest.webmanifest": "application/manifest+json", "icon-512.png": "image/png"} {
 		if got := get(h, LocalHostname+pathPage+name).Header().Get("Content-Type"); got != want {
 			t.Errorf("%s has the type %q, want %q", name, got, want)
@@ -175,7 +175,7 @@ func TestImportScanFindsOnlyStaticImports(t *testing.T) {
 }
 
 // checkCaching checks that only code is immutable, and that its path changes with its content.
-func checkCaching(t *testing.T, h *Host) {
+func checkCaching(t *testing.T, h *Server) {
 	for path := range h.files {
 		cache := get(h, LocalHostname+path).Header().Get("Cache-Control")
 		if strings.Contains(cache, "immutable") != isCode(path) || isCode(path) != strings.HasPrefix(path, pathRelease) {
@@ -195,7 +195,7 @@ func checkCaching(t *testing.T, h *Host) {
 
 // checkFirstLoad checks that the first screens' modules are preloaded. It also checks a size limit on the initial download. That
 // download is the page, plus all files linked outside the page's <template> element.
-func checkFirstLoad(t *testing.T, h *Host) {
+func checkFirstLoad(t *testing.T, h *Server) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {
 		texts[path] = f.text

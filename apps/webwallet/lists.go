@@ -36,10 +36,10 @@ const (
 // providerLists caches the list of vault providers, or of attestors, for each country. It is safe for concurrent use.
 type providerLists struct {
 	// list fetches a country's providers. It may return a partial list together with an error.
-	list func(context.Context, resolverserver.Country) ([]provider, error)
+	list func(context.Context, resolverserver.ServedCountry) ([]provider, error)
 	// prove looks up one organisation, and returns its current list entry. It returns false if the verified record does not
 	// qualify for the list.
-	prove func(context.Context, resolverserver.Country, registry.ID) (provider, bool)
+	prove func(context.Context, resolverserver.ServedCountry, registry.ID) (provider, bool)
 	scans sync.WaitGroup
 
 	mu        sync.Mutex
@@ -69,7 +69,7 @@ type countryList struct {
 func (l *countryList) age() time.Duration { return timeutil.Since(l.began) }
 
 // of returns a country's list, and whether the list is complete. It waits for a scan for at most listWait.
-func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete bool) {
+func (p *providerLists) of(c resolverserver.ServedCountry) (_ []provider, complete bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -101,7 +101,7 @@ func (p *providerLists) of(c resolverserver.Country) (_ []provider, complete boo
 }
 
 // prefetch starts a background scan for each country whose list is older than its keptIdle. It does not wait for the scans.
-func (p *providerLists) prefetch(countries []resolverserver.Country) {
+func (p *providerLists) prefetch(countries []resolverserver.ServedCountry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range countries {
@@ -112,7 +112,7 @@ func (p *providerLists) prefetch(countries []resolverserver.Country) {
 }
 
 // keepFresh prefetches the lists immediately, and refreshes them before they become outdated, until ctx ends.
-func (p *providerLists) keepFresh(ctx context.Context, countries func(context.Context) []resolverserver.Country) {
+func (p *providerLists) keepFresh(ctx context.Context, countries func(context.Context) []resolverserver.ServedCountry) {
 	for {
 		all := countries(ctx)
 		p.prefetch(all)
@@ -139,7 +139,7 @@ func (p *providerLists) listOf(code registry.Country) *countryList {
 }
 
 // start starts a scan, unless one is running. The caller holds mu.
-func (p *providerLists) start(c resolverserver.Country, l *countryList) {
+func (p *providerLists) start(c resolverserver.ServedCountry, l *countryList) {
 	if p.closed || l.done != nil {
 		return
 	}
@@ -185,7 +185,7 @@ func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
 
 // fillGaps adds the previously known entries that a failed scan did not find. It verifies each entry again, because the scan may
 // have omitted an organisation on purpose, such as one that was suspended.
-func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.Country, found, known []provider) []provider {
+func (p *providerLists) fillGaps(ctx context.Context, c resolverserver.ServedCountry, found, known []provider) []provider {
 	ctx, cancel := context.WithTimeout(ctx, gapsTimeout)
 	defer cancel()
 

@@ -20,7 +20,7 @@ func TestSlowProviderScanDoesNotBlockVisitors(t *testing.T) {
 			err       error
 		}
 		outcomes := make(chan outcome)
-		lists := providerLists{list: func(ctx context.Context, _ resolverserver.Country) ([]provider, error) {
+		lists := providerLists{list: func(ctx context.Context, _ resolverserver.ServedCountry) ([]provider, error) {
 			select {
 			case o := <-outcomes:
 				return o.providers, o.err
@@ -28,7 +28,7 @@ func TestSlowProviderScanDoesNotBlockVisitors(t *testing.T) {
 				return nil, ctx.Err()
 			}
 		}}
-		lists.prove = func(_ context.Context, _ resolverserver.Country, id registry.ID) (provider, bool) {
+		lists.prove = func(_ context.Context, _ resolverserver.ServedCountry, id registry.ID) (provider, bool) {
 			return provider{ID: id}, id != "suspended later"
 		}
 		defer lists.close()
@@ -47,7 +47,7 @@ func TestSlowProviderScanDoesNotBlockVisitors(t *testing.T) {
 		expect := func(when string, wantCount int, wantComplete bool, wantWait time.Duration) {
 			t.Helper()
 			began := time.Now()
-			got, complete := lists.of(resolverserver.Country{Code: "xz"})
+			got, complete := lists.of(resolverserver.ServedCountry{Code: "xz"})
 			if waited := time.Since(began); len(got) != wantCount || complete != wantComplete || waited != wantWait {
 				t.Fatalf("%s: got %v, complete %t, after %v, want %d, %t, %v", when, got, complete, waited, wantCount, wantComplete, wantWait)
 			}
@@ -86,7 +86,7 @@ type timedScans struct {
 // startIdleHost keeps the list of one country fresh until the test ends. The host learns of the country after 3 seconds.
 func startIdleHost(t *testing.T, scanTime time.Duration) *timedScans {
 	s := new(timedScans)
-	s.list = func(ctx context.Context, _ resolverserver.Country) ([]provider, error) {
+	s.list = func(ctx context.Context, _ resolverserver.ServedCountry) ([]provider, error) {
 		s.count.Add(1)
 		if s.down.Load() {
 			return nil, errors.New("connection refused")
@@ -97,18 +97,18 @@ func startIdleHost(t *testing.T, scanTime time.Duration) *timedScans {
 	t.Cleanup(s.close)
 
 	zoneArrives := time.Now().Add(3 * time.Second)
-	go s.keepFresh(t.Context(), func(context.Context) []resolverserver.Country {
+	go s.keepFresh(t.Context(), func(context.Context) []resolverserver.ServedCountry {
 		if time.Now().Before(zoneArrives) {
 			return nil
 		}
-		return []resolverserver.Country{{Code: "xz"}}
+		return []resolverserver.ServedCountry{{Code: "xz"}}
 	})
 	return s
 }
 
 func (s *timedScans) expectVault(t *testing.T, when string) {
 	t.Helper()
-	if got, complete := s.of(resolverserver.Country{Code: "xz"}); len(got) != 1 || !complete {
+	if got, complete := s.of(resolverserver.ServedCountry{Code: "xz"}); len(got) != 1 || !complete {
 		t.Errorf("%s: got %v, complete %t, want the complete list", when, got, complete)
 	}
 }

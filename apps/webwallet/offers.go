@@ -17,19 +17,19 @@ import (
 // RunOfferCollector keeps the list at offers.Path up to date until ctx is done. The list is empty until RunOfferCollector is
 // called. Call it only once. The given transport sends the requests to companies' domains, and must guard against SSRF (see
 // package fetch).
-func (h *Host) RunOfferCollector(ctx context.Context, transport http.RoundTripper, refreshInterval time.Duration, log *slog.Logger) {
+func (h *Server) RunOfferCollector(ctx context.Context, transport http.RoundTripper, refreshInterval time.Duration, log *slog.Logger) {
 	source := companies{h, transport, fetch.WithLocalhost(transport)}
 	offers.NewCollector(source, refreshInterval, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)
 }
 
-func (h *Host) publishOffers(list offers.List) {
+func (h *Server) publishOffers(list offers.List) {
 	text, _ := json.Marshal(list) // cannot fail: the list was decoded from JSON
 	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
 }
 
 // listOffers serves the same list to every visitor. It rejects query strings, so that no client gets into the habit of sending
 // search terms to the host.
-func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
+func (h *Server) listOffers(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery != "" {
 		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)
 	}
@@ -47,7 +47,7 @@ func (w patientWriter) Write(p []byte) (int, error) {
 
 // companies implements offers.CompanySource.
 type companies struct {
-	host           *Host
+	host           *Server
 	guarded, local http.RoundTripper
 }
 
@@ -58,7 +58,7 @@ func (c companies) Countries(ctx context.Context) []registry.Country {
 func (c companies) Companies(ctx context.Context, code registry.Country) ([]registry.ID, error) {
 	for _, country := range c.host.resolver.Countries(ctx) {
 		if country.Code == code {
-			return c.host.resolver.Companies(ctx, country)
+			return c.host.resolver.ActiveCompanyIDs(ctx, country)
 		}
 	}
 	return nil, nil

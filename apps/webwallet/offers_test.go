@@ -49,7 +49,7 @@ func TestOfferFetchDoesNotDialPrivateAddress(t *testing.T) {
 	address := private.Listener.Addr().String()
 	_, port, _ := net.SplitHostPort(address)
 	guarded := fetch.NewTransport(nil)
-	fetchAt := func(h *Host, domain string) error {
+	fetchAt := func(h *Server, domain string) error {
 		_, err := offers.FetchOffersFile(t.Context(), companies{h, guarded, fetch.WithLocalhost(guarded)}.Transport(t.Context()), domain)
 		return err
 	}

@@ -25,7 +25,7 @@ type provider struct {
 }
 
 // providerOf returns the fields of a verified record that the page needs.
-func providerOf(c resolverserver.Country, r *resolver.Result) provider {
+func providerOf(c resolverserver.ServedCountry, r *resolver.Result) provider {
 	record := r.Content()
 	entry := provider{ID: r.ID, Name: record.Name, Country: c.Code, Domain: record.Domain}
 	if len(record.Endpoints) > 0 {
@@ -37,14 +37,14 @@ func providerOf(c resolverserver.Country, r *resolver.Result) provider {
 // listsOf returns a new cache for the lists of active organisations with this role.
 func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
 	return &providerLists{
-		list: func(ctx context.Context, c resolverserver.Country) (all []provider, _ error) {
+		list: func(ctx context.Context, c resolverserver.ServedCountry) (all []provider, _ error) {
 			found, err := server.ActiveOrganisations(ctx, c, role)
 			for _, r := range found {
 				all = append(all, providerOf(c, r))
 			}
 			return all, err
 		},
-		prove: func(ctx context.Context, c resolverserver.Country, id registry.ID) (provider, bool) {
+		prove: func(ctx context.Context, c resolverserver.ServedCountry, id registry.ID) (provider, bool) {
 			r, err := server.FindBypassingCache(ctx, id)
 			if !resolverserver.IsActiveInRole(resolver.Party(r, err), role) {
 				return provider{}, false
@@ -54,17 +54,17 @@ func listsOf(server *resolverserver.Server, role registry.Role) *providerLists {
 	}
 }
 
-func (h *Host) listProviders(w http.ResponseWriter, r *http.Request) error {
+func (h *Server) listProviders(w http.ResponseWriter, r *http.Request) error {
 	return h.listAll(w, r, "providers", h.providers, h.SuggestedVault)
 }
 
-func (h *Host) listAttestors(w http.ResponseWriter, r *http.Request) error {
+func (h *Server) listAttestors(w http.ResponseWriter, r *http.Request) error {
 	return h.listAll(w, r, "attestors", h.attestors, "")
 }
 
 // listAll serves the merged lists of all countries, under the given JSON member name. A second member, "unreachable", names the
 // countries whose lists are incomplete.
-func (h *Host) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
+func (h *Server) listAll(w http.ResponseWriter, r *http.Request, member string, from *providerLists, suggested registry.ID) error {
 	countries := h.resolver.Countries(r.Context())
 	lists := make([][]provider, len(countries))
 	complete := make([]bool, len(countries))

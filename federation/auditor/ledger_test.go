@@ -27,7 +27,7 @@ func (g *ledger) newKey() (k merkle.Key) {
 }
 
 // add appends a leaf without checking the rules.
-func (g *ledger) add(t merkle.Type, k merkle.Key, seq uint64) {
+func (g *ledger) add(t merkle.LeafType, k merkle.Key, seq uint64) {
 	g.append(rogue.Must(merkle.NewLeaf(t, k, seq, g.now, g.newKey())))
 }
 
@@ -35,7 +35,7 @@ func (g *ledger) append(leaf merkle.Leaf) {
 	g.leaves = append(g.leaves, leaf)
 	if leaf.Type() != merkle.TypeSeal {
 		opening, _ := g.whole.Edit(leaf.Subject())
-		*opening = opening.Next(leaf)
+		*opening = opening.AfterLeaf(leaf)
 	}
 }
 
@@ -128,7 +128,7 @@ func (g *ledger) addAfter(last merkle.Leaf) bool {
 		g.add(merkle.TypeErase, k, next)
 	case t == merkle.TypeTransfer && final:
 		g.add(merkle.TypeMoved, k, last.Seq())
-	case slices.Contains([]merkle.Type{merkle.TypeDeactivate, merkle.TypeTransfer}, t):
+	case slices.Contains([]merkle.LeafType{merkle.TypeDeactivate, merkle.TypeTransfer}, t):
 		g.add(merkle.TypeRecover, k, next)
 	case t == merkle.TypeMoved:
 		g.add(merkle.TypeArrived, k, next+1)
@@ -138,4 +138,6 @@ func (g *ledger) addAfter(last merkle.Leaf) bool {
 	return true
 }
 
-func (g *ledger) oneOf(types ...merkle.Type) merkle.Type { return types[g.random.IntN(len(types))] }
+func (g *ledger) oneOf(types ...merkle.LeafType) merkle.LeafType {
+	return types[g.random.IntN(len(types))]
+}

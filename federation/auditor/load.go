@@ -190,7 +190,7 @@ func (m *mirror) loadState(ctx context.Context) error {
 		return err
 	}
 
-	from := m.state.Head().Size
+	from := m.state.LogPosition().Size
 	err := m.replayTail(ctx)
 	if errors.Is(err, errBadLeaves) && from > 0 {
 		// Either the leaves or the state could be wrong. Only a replay from the first leaf can show which.
@@ -206,7 +206,7 @@ func (m *mirror) openState() error {
 		if err := m.state.Open(); err != nil {
 			return err
 		}
-		head := m.state.Head()
+		head := m.state.LogPosition()
 		ahead := head.Size > m.audited.Size
 		underSuspicion := m.suspicion != nil && head.Size > 0 && head.Purpose != m.suspicion.id()
 		if !ahead && !underSuspicion {
@@ -223,7 +223,7 @@ func (m *mirror) openState() error {
 
 // replayTail replays the audited leaves that the state lacks, and checks that the resulting root hash equals the audited root.
 func (m *mirror) replayTail(ctx context.Context) (err error) {
-	head := m.state.Head()
+	head := m.state.LogPosition()
 	m.rules = audit.NewChecker(m.target.Origin, head.Position)
 	if m.log, err = m.openLog(head.Size); err != nil {
 		return err

@@ -145,7 +145,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 
 	for _, leaf := range leaves {
 		if checkRoots && leaf.Type() == merkle.TypeSeal {
-			root, err := s.update.Root()
+			root, err := s.update.MapRoot()
 			if err != nil {
 				return s, err
 			}
@@ -164,7 +164,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 	}
 
 	s.log, s.pieces = m.log.Append(leaves...)
-	_, err = s.update.Root() // verifies the rows that were read since the last seal
+	_, err = s.update.MapRoot() // verifies the rows that were read since the last seal
 	return s, err
 }
 
@@ -180,7 +180,7 @@ func (m *mirror) setAudited(log merkle.Log) error {
 
 // commit writes the result of a replay to the state, and advances the mirror.
 func (m *mirror) commit(s step) error {
-	head := auditstore.Head{Position: s.rules.Position(), LogRoot: s.log.Root()}
+	head := auditstore.LogPosition{Position: s.rules.Position(), LogRoot: s.log.Root()}
 	if m.suspicion != nil {
 		head.Purpose = m.suspicion.id()
 	}
@@ -201,7 +201,7 @@ func (m *mirror) setActivity(a MaintenanceTask) {
 
 // publishProgress updates the result of Auditor.Progress.
 func (m *mirror) publishProgress() {
-	head := m.state.Head()
+	head := m.state.LogPosition()
 	m.status.progress.Store(&Progress{
 		Origin:    m.target.Origin,
 		Audited:   min(head.Size, m.audited.Size),

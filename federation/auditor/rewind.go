@@ -127,7 +127,7 @@ func (s source) rewind(ctx context.Context, m *mirror) error {
 	if err != nil {
 		return err
 	}
-	if shared.Size == 0 || shared.Size < m.state.Head().Size-shared.Size {
+	if shared.Size == 0 || shared.Size < m.state.LogPosition().Size-shared.Size {
 		return fmt.Errorf("%w: the logs share only %d entries", errNoRewind, shared.Size)
 	}
 
@@ -153,7 +153,7 @@ func (s source) rewind(ctx context.Context, m *mirror) error {
 func (s source) sharedPrefix(ctx context.Context, m *mirror) (shared proof.Prefix, _ error) {
 	theirHashes := s.node.Tiles(ctx, m.target)
 	low := int64(0)
-	high := min(m.state.Head().Size, m.former.size, m.target.Size-1) / tileWidth
+	high := min(m.state.LogPosition().Size, m.former.size, m.target.Size-1) / tileWidth
 
 	for low < high {
 		tiles := (low + high + 1) / 2

@@ -27,7 +27,7 @@ var minPassSubjects int64 = 1 << 18
 // leaves, and recomputes those subjects from the shared leaves. If the subjects are numerous, removeLost splits them into groups,
 // and makes one pass over the leaves for each group.
 func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merkle.Log) error {
-	former := m.state.Head()
+	former := m.state.LogPosition()
 	passes := 1 + (former.Size-log.Size())/max(former.Subjects/passShare, minPassSubjects)
 
 	var at audit.Position
@@ -49,7 +49,7 @@ func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merk
 	if err != nil {
 		return err
 	}
-	return m.state.Commit(update, auditstore.Head{Position: at, LogRoot: log.Root()}, nil)
+	return m.state.Commit(update, auditstore.LogPosition{Position: at, LogRoot: log.Root()}, nil)
 }
 
 // subjectSet holds the Merkle openings and audit states of some subjects in memory. It implements audit.Subjects.
@@ -67,7 +67,7 @@ func (set subjectSet) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) 
 
 // lostSubjects returns the subjects of the lost leaves. The lost leaves follow the shared prefix in the former log. The result
 // includes only the subjects that the callback selects, each in its initial, empty state.
-func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.Head, wanted func(merkle.Key) bool) (subjectSet, error) {
+func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.LogPosition, wanted func(merkle.Key) bool) (subjectSet, error) {
 	set := subjectSet{}
 	log := shared
 	err := readLeaves(formerLeaves, shared.Size(), former.Size, func(leaves []merkle.Leaf) error {
@@ -112,7 +112,7 @@ func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (aud
 
 // storeSubjects writes the subjects in set to the state, without changing the state's head. A subject that has no leaves left is
 // deleted.
-func (m *mirror) storeSubjects(set subjectSet, head auditstore.Head) error {
+func (m *mirror) storeSubjects(set subjectSet, head auditstore.LogPosition) error {
 	keys := slices.SortedFunc(maps.Keys(set), func(a, b merkle.Key) int { return slices.Compare(a[:], b[:]) })
 	for some := range slices.Chunk(keys, stepLeaves) {
 		update, err := m.state.BeginUpdate(some)

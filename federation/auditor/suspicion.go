@@ -32,7 +32,7 @@ type suspicion struct {
 	saved      bool
 }
 
-// id returns the value of auditstore.Head.Purpose for a state that is being rebuilt to confirm s.
+// id returns the value of auditstore.LogPosition.Purpose for a state that is being rebuilt to confirm s.
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
 // accuse handles a violation within p, which is a prefix of the target. It raises a suspicion, and returns errSuspected. If a

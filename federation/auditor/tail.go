@@ -27,7 +27,7 @@ var errBadTail = cause.FileDamaged.Attach(
 // last audited leaf. If the state is more than maxTailLeaves behind, the range ends at the state's head instead. The full range
 // would be too long to read at each startup.
 func (m *mirror) tail() (first int64, end proof.Prefix) {
-	head := m.state.Head()
+	head := m.state.LogPosition()
 	first = (head.Size - 1) / tileWidth * tileWidth
 	if m.audited.Size-head.Size > maxTailLeaves {
 		return first, proof.Prefix{Size: head.Size, Root: head.LogRoot}
@@ -39,7 +39,7 @@ func (m *mirror) tail() (first int64, end proof.Prefix) {
 // costs nothing. It also skips the check while a suspicion is pending, because a suspicion must be confirmed without the
 // registry's help.
 func (m *mirror) checkTail() error {
-	if m.state.Head().Size == 0 || m.suspicion != nil {
+	if m.state.LogPosition().Size == 0 || m.suspicion != nil {
 		return nil
 	}
 

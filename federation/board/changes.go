@@ -11,10 +11,10 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Changes describes everything that the proposal would change in the root zone. The members of the board review this text before
+// DescribeChanges describes everything that the proposal would change in the root zone. The members of the board review this text before
 // they sign. After a header, each removed setting has a line with "-", and each added setting has a line with "+". currentZone is
 // nil for the first proposal. TestProposalDiffShowsEveryField checks that no field is missing.
-func (p *Proposal) Changes(currentZone *federation.Zone) []string {
+func (p *Proposal) DescribeChanges(currentZone *federation.Zone) []string {
 	var before, after textLines
 	if p.Board != nil {
 		after.addBoard(p.Board)

@@ -5,7 +5,7 @@
 //
 // The zone is a repository of The Update Framework (TUF). The board signs two of the repository's files. The root lists the
 // board's keys, and the targets file holds the hash of the list of countries. A proposal contains neither file, only the data
-// from which each signer rebuilds them. [Proposal.Changes] shows that data, and so covers everything that a member signs. Start
+// from which each signer rebuilds them. [Proposal.DescribeChanges] shows that data, and so covers everything that a member signs. Start
 // reading at Proposal. publish.go writes the files.
 package board
 

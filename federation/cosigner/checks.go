@@ -97,7 +97,7 @@ func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 
 // checks returns the readiness checks of a witness or an auditor. Local faults are failures, and problems with a watched log are
 // only warnings. The messages contain no file paths.
-func (p *cosigning) checks() readiness.List {
+func (p *cosigning) checks() readiness.CheckList {
 	r := &p.watched
 	r.mu.Lock()
 	logs := r.logs

@@ -168,11 +168,11 @@ func (k *keeper) sign(ctx context.Context) error {
 	return err
 }
 
-func (k *keeper) checks() readiness.List {
+func (k *keeper) checks() readiness.CheckList {
 	if err := *k.failure.Load(); err != nil {
-		return readiness.List{readiness.Fail.NewCheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrFallback(err))}
+		return readiness.CheckList{readiness.Fail.NewCheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrFallback(err))}
 	}
-	return readiness.List{readiness.Fail.Check("signing"), readiness.Warn.NewCheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
+	return readiness.CheckList{readiness.Fail.Check("signing"), readiness.Warn.NewCheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }
 
 func (k *keeper) handler() http.Handler {
@@ -182,7 +182,7 @@ func (k *keeper) handler() http.Handler {
 		case errors.Is(err, fs.ErrNotExist):
 			http.NotFound(w, r)
 		case err != nil:
-			requestlog.SetFailureReason(w, errtext.Cause(err))
+			requestlog.SetFailureReason(w, errtext.PublicCause(err))
 			http.Error(w, "the server cannot read this file of the root zone from its disk", http.StatusInternalServerError)
 		default:
 			defer f.Close()

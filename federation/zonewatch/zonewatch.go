@@ -57,7 +57,7 @@ func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 }
 
 // ReadinessChecks returns two readiness checks: the zone's expiry, and then its sources. f is nil if the server follows no zone.
-func ReadinessChecks(f *federation.Follower, now time.Time) readiness.List {
+func ReadinessChecks(f *federation.Follower, now time.Time) readiness.CheckList {
 	var expiry, sources []string
 	if f != nil {
 		expiry = []string{"the root zone has not been fetched yet"}
@@ -66,7 +66,7 @@ func ReadinessChecks(f *federation.Follower, now time.Time) readiness.List {
 		}
 		sources = RefreshWarnings(f)
 	}
-	return readiness.List{readiness.Warn.NewCheckFromMessages("zone-expiry", expiry...), readiness.Warn.NewCheckFromMessages("zone-sources", sources...)}
+	return readiness.CheckList{readiness.Warn.NewCheckFromMessages("zone-expiry", expiry...), readiness.Warn.NewCheckFromMessages("zone-sources", sources...)}
 }
 
 // RefreshWarnings returns a message for each problem with the zone's sources or the server's local copy. The messages contain no

@@ -119,7 +119,7 @@ func (d *download) readOnce(p []byte) (n int, err error) {
 		n, err = d.body.Read(p)
 	}
 	if !watchdog.Stop() {
-		err = stall.Error(limit)
+		err = stall.UnresponsiveError(limit)
 	}
 	if err == nil {
 		return n, nil

@@ -62,7 +62,7 @@ func newBucketFixture(t *testing.T, endpoint string) *bucketFixture {
 	f.front = storagetest.NewS3FaultProxy(t, server.URL)
 	t.Setenv("AWS_ENDPOINT_URL_S3", f.front.URL)
 
-	f.admin, err = s3.Connect(s3.Options{Endpoint: endpoint})
+	f.admin, err = s3.NewClient(s3.Options{Endpoint: endpoint})
 	check(t, err)
 	return f
 }
@@ -75,7 +75,7 @@ func (f *bucketFixture) saveAndKeep(from BackupSource, keep int) error {
 
 func (f *bucketFixture) backups() []Backup {
 	in := Input{Env: f.env}
-	catalog, err := in.List(f.t.Context(), f.location)
+	catalog, err := in.ListBackups(f.t.Context(), f.location)
 	check(f.t, err)
 	f.t.Cleanup(in.Close)
 	return catalog.Backups

@@ -75,7 +75,7 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 		watchdog := time.AfterFunc(limit, cancel)
 		err := request(watched, func() { watchdog.Reset(limit) })
 		if err != nil && watched.Err() != nil && ctx.Err() == nil {
-			err = stall.Error(limit)
+			err = stall.UnresponsiveError(limit)
 		}
 		watchdog.Stop()
 		cancel()
@@ -107,7 +107,7 @@ func (o *outage) end() { o.began = time.Time{} }
 // pause waits before the next attempt. It returns false if the retry period is over or ctx is done.
 func (o *outage) pause(ctx context.Context, failure error) bool {
 	if o.began.IsZero() {
-		silent, _ := errors.AsType[stall.Error](failure)
+		silent, _ := errors.AsType[stall.UnresponsiveError](failure)
 		o.began = time.Now().Add(-time.Duration(silent))
 		o.nextPause = minPause
 	}

@@ -34,8 +34,8 @@ func IsDirOrBucket(location string) bool {
 	return err == nil && info.IsDir()
 }
 
-// List lists the given directories and buckets. The caller must call in.Close after reading the files.
-func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err error) {
+// ListBackups lists the given directories and buckets. The caller must call in.Close after reading the files.
+func (in *Input) ListBackups(ctx context.Context, locations ...string) (c Catalog, err error) {
 	for _, location := range slices.Compact(slices.Sorted(slices.Values(locations))) {
 		from, err := openStore(in.Env, location, 0)
 		if err != nil {
@@ -60,7 +60,7 @@ func (in *Input) List(ctx context.Context, locations ...string) (c Catalog, err 
 // ListRestoreCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket.
 // No backup job writes such a file, so an attacker may have planted it.
 func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string) (Catalog, error) {
-	c, err := in.List(ctx, locations...)
+	c, err := in.ListBackups(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
 
 	all := slices.Concat(EmbeddedFiles(c.Backups), EmbeddedFiles(c.Changes), EmbeddedFiles(c.JournalChanges))

@@ -139,8 +139,8 @@ func (p JournalChangeFile) StorageName(encrypted bool) string {
 	return name
 }
 
-// Length returns the number of journal bytes in the file.
-func (p JournalChangeFile) Length() int64 {
+// JournalBytes returns the number of journal bytes in the file.
+func (p JournalChangeFile) JournalBytes() int64 {
 	if p.Whole {
 		return p.End.Offset
 	}

@@ -65,7 +65,7 @@ func TestNewerBackupIsNotPrunedAfterNodeRollback(t *testing.T) {
 
 	in := Input{Env: quiet}
 	defer in.Close()
-	catalog, err := in.List(t.Context(), dir)
+	catalog, err := in.ListBackups(t.Context(), dir)
 	check(t, err)
 	plan, err := catalog.PlanRestore(RestoreTarget{})
 	check(t, err)

@@ -184,7 +184,7 @@ func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) er
 	}
 
 	defer r.Close()
-	return r.Cause(use(r))
+	return r.UnderlyingReadError(use(r))
 }
 
 // CheckCanDecrypt checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.

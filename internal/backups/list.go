@@ -25,9 +25,9 @@ func (f File) listed(kind string, made time.Time, timeline string) ListEntry {
 	return ListEntry{Kind: kind, Time: made, Path: f.Path(), Timeline: timeline, Noncurrent: f.version != ""}
 }
 
-// List returns the files to show to the operator, oldest first. It includes all backups and all plain copies of revocation
+// EntriesForDisplay returns the files to show to the operator, oldest first. It includes all backups and all plain copies of revocation
 // journals. Of the change files, it includes only the last for each node or journal in each timeline.
-func (c Catalog) List() []ListEntry {
+func (c Catalog) EntriesForDisplay() []ListEntry {
 	all := []ListEntry{}
 	for _, b := range c.Backups {
 		listed := b.listed("backup", b.Time, b.Timeline)

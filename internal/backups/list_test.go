@@ -41,7 +41,7 @@ func TestNewestGoodBackupIsSelected(t *testing.T) {
 			env := envWith(fifthOfJanuary, &warnings)
 			in := Input{Env: env}
 			defer in.Close()
-			catalog, err := in.List(t.Context(), dir)
+			catalog, err := in.ListBackups(t.Context(), dir)
 			check(t, err)
 			got, err := catalog.NewestBackupPath(env, "")
 

@@ -99,7 +99,7 @@ type FileWithRaftIndex struct {
 // FilesForRollbackCheck returns the registry files among fileNames that could indicate a rollback. Such a file belongs to the
 // timeline of the server's last run, but has an unexpected date (see uptime.IsExpectedBackupTime).
 func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
-	own := uptime.Last().Timeline
+	own := uptime.LastPeriod().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
 		if own != "" && timeline == own && !uptime.IsExpectedBackupTime(made) {
 			found = append(found, FileWithRaftIndex{f.Name, strings.TrimPrefix(series, SeriesOwner(series)+"-"), index})
@@ -121,7 +121,7 @@ func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory)
 // that are dated in the future, and backups whose date is expected (see uptime.IsExpectedBackupTime). For a connector, a run's
 // Position is the Unix time of the last recorded backup.
 func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) (_ Backup, found bool) {
-	last := uptime.Last()
+	last := uptime.LastPeriod()
 	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(fileNames...), File{Name: uptime.RollbackEvidenceFile()}))) {
 		isLater := last.Position > 0 && b.Timeline == last.Timeline && b.Time.Unix() > int64(last.Position)
 		if isLater && !uptime.IsExpectedBackupTime(b.Time) && !lastbackup.IsInFuture(b.Time, time.Now()) {
@@ -135,7 +135,7 @@ func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) 
 func CheckNoRegistryBackups(ctx context.Context, env Env, location string) error {
 	in := Input{Env: env}
 	defer in.Close()
-	catalog, err := in.List(ctx, location)
+	catalog, err := in.ListBackups(ctx, location)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("backup-dir is missing: create it, or mount its disk: %w", err)
 	}

@@ -46,12 +46,12 @@ func PrivateDetails(err error) (all []string) {
 	return all
 }
 
-// List collects the errors of several servers for one message. The zero value is empty.
-type List struct{ items, details []string }
+// ErrorList collects the errors of several servers for one message. The zero value is empty.
+type ErrorList struct{ items, details []string }
 
 // Add adds an item, such as a node's name, with the cause of err. err may be nil.
-func (l *List) Add(item string, err error) {
-	if why := Cause(err); why != "" {
+func (l *ErrorList) Add(item string, err error) {
+	if why := PublicCause(err); why != "" {
 		item += " (" + why + ")"
 	}
 	if err != nil {
@@ -61,12 +61,12 @@ func (l *List) Add(item string, err error) {
 }
 
 // AddDetail adds a text that only the operator may see.
-func (l *List) AddDetail(text string) { l.details = append(l.details, text) }
+func (l *ErrorList) AddDetail(text string) { l.details = append(l.details, text) }
 
-func (l *List) Len() int { return len(l.items) }
+func (l *ErrorList) Len() int { return len(l.items) }
 
 // String returns the items with their causes. The result is safe to publish.
-func (l *List) String() string { return strings.Join(l.items, ", ") }
+func (l *ErrorList) String() string { return strings.Join(l.items, ", ") }
 
 // Err returns an error with the text of String. The full error messages are attached as its PrivateDetails.
-func (l *List) Err() error { return AddPrivateDetails(errors.New(l.String()), l.details...) }
+func (l *ErrorList) Err() error { return AddPrivateDetails(errors.New(l.String()), l.details...) }

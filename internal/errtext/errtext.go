@@ -9,17 +9,19 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// Cause returns the fixed public text for the cause of err, which names no path, host or person. It returns "" if err is nil or
+// PublicCause returns the fixed public text for the cause of err, which names no path, host or person. It returns "" if err is nil or
 // has no cause. See package cause for how an error gets a cause.
-func Cause(err error) string { return cause.Of(err).Error() }
+func PublicCause(err error) string { return cause.Of(err).Error() }
 
-// PublicCauseOrFallback is like Cause, but refers the reader to the server log if the cause is unknown. Use it only for errors
+// PublicCauseOrFallback is like PublicCause, but refers the reader to the server log if the cause is unknown. Use it only for errors
 // that were logged.
-func PublicCauseOrFallback(err error) string { return cmp.Or(Cause(err), "the server log says why") }
+func PublicCauseOrFallback(err error) string {
+	return cmp.Or(PublicCause(err), "the server log says why")
+}
 
 // PublicCauseSuffix returns ": " followed by the cause of err, or "" if the cause is unknown.
 func PublicCauseSuffix(err error) string {
-	if why := Cause(err); why != "" {
+	if why := PublicCause(err); why != "" {
 		return ": " + why
 	}
 	return ""

@@ -205,13 +205,13 @@ func (r reworded) Unwrap() error { return r.error }
 func TestRealErrorsHaveStableCauseTexts(t *testing.T) {
 	for _, cases := range []func(*testing.T) []causeCase{fileErrors, tlsErrors, networkErrors, responseErrors, remoteErrors} {
 		for _, tc := range cases(t) {
-			if got := errtext.Cause(tc.err); got != tc.want || tc.err == nil {
+			if got := errtext.PublicCause(tc.err); got != tc.want || tc.err == nil {
 				t.Errorf("the cause of %q is %q, want %q", tc.err, got, tc.want)
 				continue
 			}
 
 			flattened := registry.Errorf(registry.Unavailable, "%v", reworded{tc.err})
-			if got := errtext.Cause(grant.Errorf(vault.Unreachable, "%v", flattened)); got != tc.want {
+			if got := errtext.PublicCause(grant.Errorf(vault.Unreachable, "%v", flattened)); got != tc.want {
 				t.Errorf("after rewording, the cause of %q is %q, want %q", tc.err, got, tc.want)
 			}
 		}
@@ -221,7 +221,7 @@ func TestRealErrorsHaveStableCauseTexts(t *testing.T) {
 func TestCauseIsNotInferredFromMessageText(t *testing.T) {
 	const words = "no leader in time, connection refused: the file is damaged, status 503"
 	for _, err := range []error{errors.New(words), registry.Errorf(registry.Unavailable, "%s", words)} {
-		if got := errtext.Cause(err); got != "" {
+		if got := errtext.PublicCause(err); got != "" {
 			t.Errorf("the cause of a %T is %q, want none", err, got)
 		}
 	}

@@ -48,13 +48,13 @@ func ReadSignedStatement(path string) ([]byte, error) {
 	return text, err
 }
 
-// ReadJSONFile reads a file and cleans it up with [JSON]. Strings are not modified, so signed values stay valid.
+// ReadJSONFile reads a file and cleans it up with [NormaliseJSON]. Strings are not modified, so signed values stay valid.
 func ReadJSONFile(path string, maxBytes int) ([]byte, error) {
 	text, err := ReadFile(path, maxBytes)
 	if err != nil {
 		return nil, err
 	}
-	if text, err = JSON(text); err != nil {
+	if text, err = NormaliseJSON(text); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return text, nil

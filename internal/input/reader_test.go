@@ -62,7 +62,7 @@ func TestInvalidUTF8IsRejectedExceptInComments(t *testing.T) {
 		t.Error("a Windows-1252 letter after a no-break space in a trust file: got no error")
 	}
 
-	_, inJSON := JSON([]byte("[\n\"M\xfcller\"]"))
+	_, inJSON := NormaliseJSON([]byte("[\n\"M\xfcller\"]"))
 	for name, err := range map[string]error{
 		"a trust file": trust("# ours\nquorum M\xfcller\n"),
 		"JSON":         inJSON,
@@ -151,13 +151,13 @@ func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 		URLs     []string `json:"urls"`
 	}
 
-	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
-	// replaces a no-break space with a plain one, whereas the JSON function changes nothing.
+	// Pasted NormaliseJSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
+	// replaces a no-break space with a plain one, whereas the NormaliseJSON function changes nothing.
 	var e entry
 	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
 		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)
 	}
-	if signed, err := JSON([]byte("\u00a0\"a\u00a0b\"")); string(signed) != " \"a\u00a0b\"" {
+	if signed, err := NormaliseJSON([]byte("\u00a0\"a\u00a0b\"")); string(signed) != " \"a\u00a0b\"" {
 		t.Errorf("got %q, %v, want the string as it is", signed, err)
 	}
 

@@ -11,7 +11,7 @@ import (
 // An outage is forgotten when there has been no failure for the length of the retry window plus forgetAfter.
 const forgetAfter = time.Minute
 
-// UnknownWait is a special value for the retryAfter argument of OutageTracker.Failed. It means that a resolver may keep returning
+// UnknownWait is a special value for the retryAfter argument of OutageTracker.RecordFailure. It means that a resolver may keep returning
 // a cached failure, and has not said for how long.
 const UnknownWait time.Duration = -1
 
@@ -33,8 +33,8 @@ func New(retryFor time.Duration) *OutageTracker {
 	return &OutageTracker{retry: retryFor, servers: map[string]outage{}, items: map[string]outage{}}
 }
 
-// Failed records a failure, and reports whether the caller should retry. retryAfter is the delay that the server has requested.
-func (w *OutageTracker) Failed(server, item string, retryAfter time.Duration) (shouldRetry bool) {
+// RecordFailure records a failure, and reports whether the caller should retry. retryAfter is the delay that the server has requested.
+func (w *OutageTracker) RecordFailure(server, item string, retryAfter time.Duration) (shouldRetry bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 

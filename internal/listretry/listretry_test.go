@@ -30,7 +30,7 @@ func TestRetryWindowIsSharedByAllItems(t *testing.T) {
 				w.RecordSuccess(step.server, "")
 			}
 
-			again := w.Failed(step.server, step.name, step.wait*time.Second)
+			again := w.RecordFailure(step.server, step.name, step.wait*time.Second)
 			if exhausted := slices.Contains(w.AbandonedServers(), step.server); again != step.again || exhausted != step.exhausted {
 				t.Errorf("%s: got again = %t, exhausted = %t; want %t, %t", step.name, again, exhausted, step.again, step.exhausted)
 			}
@@ -42,7 +42,7 @@ func TestFailingItemIsNotRetriedForever(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		began := time.Now()
-		for w.Failed("a", "bad", UnknownWait) && time.Since(began) < time.Minute {
+		for w.RecordFailure("a", "bad", UnknownWait) && time.Since(began) < time.Minute {
 			w.RecordSuccess("a", "good")
 			time.Sleep(time.Second)
 		}

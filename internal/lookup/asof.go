@@ -16,9 +16,9 @@ import (
 // This file builds the headers that tell a client how fresh a response is. A node answers from its own replica. A resolver
 // answers from proofs that it has fetched and cached. Both may therefore be behind the leader.
 
-// AsOf holds the freshness headers of a response. The values are preformatted and shared between requests, so that a cached
+// FreshnessHeaders holds the freshness headers of a response. The values are preformatted and shared between requests, so that a cached
 // read allocates nothing.
-type AsOf struct {
+type FreshnessHeaders struct {
 	Index      []string // Dcann-Index: the Raft index that this node has applied
 	Staleness  []string // Dcann-Staleness: how many seconds the data may be behind
 	Sealed     []string // Dcann-Sealed: the size of the transparency log at its last published checkpoint
@@ -27,7 +27,7 @@ type AsOf struct {
 }
 
 // SetHeaders sets the freshness headers in h.
-func (at AsOf) SetHeaders(h http.Header) {
+func (at FreshnessHeaders) SetHeaders(h http.Header) {
 	h["Dcann-Index"] = at.Index
 	h["Dcann-Staleness"] = at.Staleness
 	if at.Sealed != nil {
@@ -47,7 +47,7 @@ func (at AsOf) SetHeaders(h http.Header) {
 
 // proved adds the headers that describe a resolver's proof to the "at" argument, and returns the result. These headers give the
 // proof's age, and say whether the response is stale or incomplete. On a node, p is nil and nothing is added.
-func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
+func (s *resolveHandlers) proved(at FreshnessHeaders, p *view.Proof) FreshnessHeaders {
 	if p == nil {
 		return at
 	}
@@ -66,7 +66,7 @@ func (s *resolveHandlers) proved(at AsOf, p *view.Proof) AsOf {
 
 // SetHeadersIfNotFound sets the freshness headers if err is a "not found" error, because a record's absence can be out of date
 // too. It returns err.
-func (at AsOf) SetHeadersIfNotFound(c *echo.Context, err error) error {
+func (at FreshnessHeaders) SetHeadersIfNotFound(c *echo.Context, err error) error {
 	re, isResolution := errors.AsType[*resolutionError](err)
 	didNotFound := isResolution && re.code == wire.DIDNotFound
 	if registry.KindOf(err) == registry.NotFound || didNotFound {

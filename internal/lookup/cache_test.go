@@ -25,7 +25,7 @@ func TestResponsesHaveContentLength(t *testing.T) {
 			headers := 0
 			e := echo.New()
 			e.Any("/", func(c *echo.Context) error {
-				err := new(resolveHandlers).send(c, a, AsOf{Index: []string{"7"}, Staleness: valueUnknown, Sealed: []string{"7"}})
+				err := new(resolveHandlers).send(c, a, FreshnessHeaders{Index: []string{"7"}, Staleness: valueUnknown, Sealed: []string{"7"}})
 				headers = len(c.Response().Header())
 				return err
 			})

@@ -49,7 +49,7 @@ type Config struct {
 	Settings
 
 	// Checks returns the server's checks, for /readyz and the home page. Default: none.
-	Checks func() readiness.List
+	Checks func() readiness.CheckList
 
 	// Role returns the server's role, for /readyz. It may be nil.
 	Role func() string
@@ -93,7 +93,7 @@ func (machineClock) Now() time.Time { return time.Now() }
 func (c Config) withDefaults() Config {
 	c = settingtag.WithDefaults(c)
 	if c.Checks == nil {
-		c.Checks = func() readiness.List { return nil }
+		c.Checks = func() readiness.CheckList { return nil }
 	}
 	if c.Clock == nil {
 		c.Clock = machineClock{}

@@ -18,7 +18,7 @@ import (
 
 // dereference responds to a DID URL that selects a service or a fragment of the document. v is the record, and "at" holds the
 // response's freshness headers.
-func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *view.Record, at AsOf, now registry.Millis) error {
+func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *view.Record, at FreshnessHeaders, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
 		if !ok {
@@ -78,7 +78,7 @@ func appendPart(dst []byte, v *view.Record, context, onlyService, fragment strin
 }
 
 // redirect sends a 303 to location, the service URL that the DID URL selects.
-func redirect(c *echo.Context, location string, at AsOf) {
+func redirect(c *echo.Context, location string, at FreshnessHeaders) {
 	h := c.Response().Header()
 	SetCommonHeaders(h)
 	h["Cache-Control"] = ValueNoStore

@@ -114,9 +114,9 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	h := c.Response().Header()
 	// Error responses have no freshness headers (AsOf), with two exceptions. A 404 keeps the headers that its handler has set,
 	// because a "not found" result can be stale too. A retryStream response has freshness headers, like any other event stream.
-	var at AsOf
+	var at FreshnessHeaders
 	if out.status == http.StatusNotFound {
-		at = AsOf{Index: h["Dcann-Index"], Staleness: h["Dcann-Staleness"], Sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}
+		at = FreshnessHeaders{Index: h["Dcann-Index"], Staleness: h["Dcann-Staleness"], Sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}
 	}
 	if out.retryStream != nil {
 		out = errorResponse{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.retryStream}
@@ -214,7 +214,7 @@ func (s *Resources) problem(err error) wire.Problem {
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {
-		requestlog.SetFailureReason(w, cmp.Or(errtext.Cause(err), string(registry.KindOf(err))))
+		requestlog.SetFailureReason(w, cmp.Or(errtext.PublicCause(err), string(registry.KindOf(err))))
 		return
 	}
 

@@ -34,7 +34,7 @@ type HomePage struct {
 	Health    readiness.Report
 	Contact   string
 
-	Voters     Voters        // zero on a resolver
+	Voters     VoterStatus   // zero on a resolver
 	Checkpoint *Checkpoint   // nil on a resolver, and before a node's first checkpoint
 	Age        time.Duration // age of Checkpoint
 }
@@ -45,18 +45,18 @@ type Checkpoint struct {
 	Time time.Time
 }
 
-// Voters is a node's view of the voters in its cluster.
-type Voters struct {
+// VoterStatus is a node's view of the voters in its cluster.
+type VoterStatus struct {
 	Total      int
 	Lost       []string // names of the voters that the node cannot reach
 	Leaderless bool     // the node has had no leader for longer than an election takes
 }
 
 // Reached returns the number of voters that the node reaches, including itself.
-func (v Voters) Reached() int { return v.Total - len(v.Lost) }
+func (v VoterStatus) Reached() int { return v.Total - len(v.Lost) }
 
 // WritesStopped reports whether the node lacks a leader or a quorum, and so cannot commit writes.
-func (v Voters) WritesStopped() bool {
+func (v VoterStatus) WritesStopped() bool {
 	return v.Total > 0 && (v.Leaderless || 2*v.Reached() <= v.Total)
 }
 

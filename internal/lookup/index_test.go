@@ -11,7 +11,7 @@ import (
 func TestHomePageShowsOneHealthFailurePerLine(t *testing.T) {
 	var page strings.Builder
 	reasons := []string{"it waits for a majority", "this node is slow", "this node cannot reach n1, n2"}
-	health := readiness.List{readiness.Fail.NewCheckFromMessages("reads", reasons...)}.Report(readiness.ServerInfo{})
+	health := readiness.CheckList{readiness.Fail.NewCheckFromMessages("reads", reasons...)}.Report(readiness.ServerInfo{})
 	if err := parseIndex(explorer.TemplateFuncs).Execute(&page, HomePage{Health: health}); err != nil {
 		t.Fatal(err)
 	}

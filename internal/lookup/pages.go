@@ -35,7 +35,7 @@ type ThrottledPage struct {
 }
 
 // ServePage calls render to fill a page of at most maxEntries entries, and sends it with the given freshness headers.
-func (s *Resources) ServePage(c *echo.Context, at AsOf, maxEntries int, render func(context.Context, *ThrottledPage) error) error {
+func (s *Resources) ServePage(c *echo.Context, at FreshnessHeaders, maxEntries int, render func(context.Context, *ThrottledPage) error) error {
 	ctx := c.Request().Context()
 	p := &ThrottledPage{Memory: limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}, Left: maxEntries}
 	defer p.Memory.Release()
@@ -111,7 +111,7 @@ func (p *ThrottledPage) PauseIfOverloaded(ctx context.Context) error {
 }
 
 // Send writes the page as the response, with the given freshness headers.
-func (p *ThrottledPage) Send(c *echo.Context, s *Resources, at AsOf) error {
+func (p *ThrottledPage) Send(c *echo.Context, s *Resources, at FreshnessHeaders) error {
 	// FinishRenderStep has reserved the maximum size. Adjust the reservation to the real size.
 	if p.Memory.Size() > 0 {
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {

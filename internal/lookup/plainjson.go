@@ -19,7 +19,7 @@ const (
 // LineWriter receives a batch response as whole NDJSON lines. Write may modify its argument. See Stream for the methods.
 type LineWriter interface {
 	Write(lines []byte) error
-	WithoutDeadline(work func())
+	RunWithoutDeadline(work func())
 	Flush() error
 	End() error
 }

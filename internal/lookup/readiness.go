@@ -10,7 +10,7 @@ import (
 )
 
 // report builds the readiness report for /readyz and the home page.
-func (s *Server) report(checks readiness.List) readiness.Report {
+func (s *Server) report(checks readiness.CheckList) readiness.Report {
 	server := readiness.ServerInfo{Version: s.config.Version}
 	if s.config.Role != nil {
 		server.Role = s.config.Role()

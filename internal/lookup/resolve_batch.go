@@ -256,12 +256,12 @@ func (b *Batch) RenderInChunks() error {
 func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits chan<- struct{}) error {
 	w := b.Out
 	for part := range order {
-		w.WithoutDeadline(func() { <-part.done })
+		w.RunWithoutDeadline(func() { <-part.done })
 		err := w.Write(*part.out)
 		// If a chunk reached ChunkBytes, some of its identifiers are still unrendered. Render and write them here.
 		for err == nil && len(part.ids) > 0 && ctx.Err() == nil {
 			*part.out = (*part.out)[:0]
-			w.WithoutDeadline(func() { b.renderChunk(part) })
+			w.RunWithoutDeadline(func() { b.renderChunk(part) })
 			err = w.Write(*part.out)
 		}
 		PutBuffer(part.out)

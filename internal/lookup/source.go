@@ -15,13 +15,13 @@ type RecordSource interface {
 	RecordViewer
 
 	// ReadBarrier waits until the source is fresh enough, and returns the freshness headers.
-	ReadBarrier(context.Context, RequiredFreshness) (AsOf, error)
+	ReadBarrier(context.Context, RequiredFreshness) (FreshnessHeaders, error)
 
 	// TryBarrier is a non-blocking ReadBarrier with the default freshness. It returns false if the read would have to wait.
-	TryBarrier() (AsOf, bool)
+	TryBarrier() (FreshnessHeaders, bool)
 
 	// AsOf returns the freshness headers without any check.
-	AsOf() AsOf
+	AsOf() FreshnessHeaders
 
 	// Now returns the current time, for rendering responses.
 	Now() registry.Millis

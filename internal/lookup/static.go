@@ -25,6 +25,6 @@ func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(view.Record), 0)
 	return func(c *echo.Context) error {
 		SetCommonHeaders(c.Response().Header())
-		return s.send(c, a, AsOf{})
+		return s.send(c, a, FreshnessHeaders{})
 	}
 }

@@ -61,7 +61,7 @@ func (s *resolveHandlers) openAPI(c *echo.Context) error {
 		return err
 	}
 	SetCommonHeaders(c.Response().Header())
-	return s.send(c, answers[codingOf(c.Request().Header["Accept-Encoding"])], AsOf{})
+	return s.send(c, answers[codingOf(c.Request().Header["Accept-Encoding"])], FreshnessHeaders{})
 }
 
 // WriteText sends plain text as a response that must not be cached.

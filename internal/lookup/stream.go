@@ -104,7 +104,7 @@ func (s *Stream) Write(b []byte) error {
 // callback writes to the compressor, flushes it or closes it.
 func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Duration) (took time.Duration, err error) {
 	if s.chunkCompressor != nil {
-		s.WithoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })
+		s.RunWithoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })
 	}
 	if err != nil || len(part) == 0 {
 		return 0, err
@@ -116,9 +116,9 @@ func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Du
 	return time.Since(began), err
 }
 
-// WithoutDeadline calls the given function with the write deadline cleared. Nothing is written during the call, but HTTP/2 would
+// RunWithoutDeadline calls the given function with the write deadline cleared. Nothing is written during the call, but HTTP/2 would
 // still reset the stream if the deadline expired.
-func (s *Stream) WithoutDeadline(work func()) {
+func (s *Stream) RunWithoutDeadline(work func()) {
 	_ = s.control.SetWriteDeadline(time.Time{})
 	defer s.renewDeadline()
 	work()

@@ -32,17 +32,17 @@ const (
 	SetAside                 // rename the old file, adding CheckResult.Time to its name
 )
 
-// CheckResult is the result of a successful Check. It tells Commit what to do if the target already exists.
+// CheckResult is the result of a successful CheckFunc. It tells Commit what to do if the target already exists.
 type CheckResult struct {
 	Existing IfExists
 	Time     time.Time
 }
 
-// Check validates the finished draft at path. If it returns an error, Commit changes no file.
-type Check func(path string) (CheckResult, error)
+// CheckFunc validates the finished draft at path. If it returns an error, Commit changes no file.
+type CheckFunc func(path string) (CheckResult, error)
 
-// CheckFromVerification returns a Check for content that was verified while it was written. verifyErr is the result of that verification.
-func CheckFromVerification(verifyErr error, ifExists IfExists) Check {
+// CheckFromVerification returns a CheckFunc for content that was verified while it was written. verifyErr is the result of that verification.
+func CheckFromVerification(verifyErr error, ifExists IfExists) CheckFunc {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
@@ -86,7 +86,7 @@ func (d *PendingFile) Discard() {
 
 // Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth, Commit returns the timestamped name of
 // the new file. With SetAside, it returns the timestamped name of the old file.
-func (d *PendingFile) Commit(check Check) (timestampedName string, _ error) {
+func (d *PendingFile) Commit(check CheckFunc) (timestampedName string, _ error) {
 	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()
 	verdict, err := d.finish(check, unsynced)
@@ -109,7 +109,7 @@ func (d *PendingFile) Commit(check Check) (timestampedName string, _ error) {
 
 // finish closes the draft, and runs check unless a write, the sync or the close failed. The argument "unsynced" is the error from
 // the sync.
-func (d *PendingFile) finish(check Check, unsynced error) (CheckResult, error) {
+func (d *PendingFile) finish(check CheckFunc, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)
 	}

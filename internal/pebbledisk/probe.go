@@ -47,7 +47,7 @@ func (d *Disk) awaitRecovery(outage chan struct{}) {
 		case <-d.closed:
 			return
 		}
-		err := d.Probe()
+		err := d.CheckWritable()
 
 		d.mu.Lock()
 		if err == nil && d.failures == failuresBefore {
@@ -57,8 +57,8 @@ func (d *Disk) awaitRecovery(outage chan struct{}) {
 	}
 }
 
-// Probe creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
-func (d *Disk) Probe() error {
+// CheckWritable creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
+func (d *Disk) CheckWritable() error {
 	path := d.fs.PathJoin(d.dir, probeFile)
 	file, err := d.fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {

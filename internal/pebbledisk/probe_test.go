@@ -16,7 +16,7 @@ func TestProbeDoesNotClearErrorWhileWritesFail(t *testing.T) {
 		outages := 0
 		d := New(vfs.NewMem(), "", false, func(error) { outages++ })
 		defer d.Close()
-		if err := d.Probe(); err != nil {
+		if err := d.CheckWritable(); err != nil {
 			t.Fatal(err)
 		}
 

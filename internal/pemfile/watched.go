@@ -64,7 +64,7 @@ func (w *WatchedFile[T]) Warnings(settingName string) []string {
 	}
 
 	// The warning may be public, so it omits the path and the content.
-	why := cmp.Or(errtext.Cause(err), "its content is invalid, as dcann config check explains")
+	why := cmp.Or(errtext.PublicCause(err), "its content is invalid, as dcann config check explains")
 	return []string{fmt.Sprintf("the file of the setting '%s' cannot be reloaded, so its earlier content is in use: %s",
 		settingName, why)}
 }

@@ -1,6 +1,6 @@
 // Package readiness turns a server's list of named checks into the responses of /readyz, and into metrics.
 //
-// Each server has one function that returns its [List]. Anybody can make that function run, so it must be cheap and never block.
+// Each server has one function that returns its [CheckList]. Anybody can make that function run, so it must be cheap and never block.
 // A server with slow checks runs them in the background, and returns their last results.
 package readiness
 
@@ -68,12 +68,12 @@ func (c Check) WithoutWarningMetric() Check {
 	return c
 }
 
-// List holds a server's checks. The first check of level Fail with a problem is reported as the reason why the server is not
+// CheckList holds a server's checks. The first check of level Fail with a problem is reported as the reason why the server is not
 // ready.
-type List []Check
+type CheckList []Check
 
 // Err returns why the server is not ready, or nil.
-func (l List) Err() error {
+func (l CheckList) Err() error {
 	for _, c := range l {
 		if c.Level == Fail && len(c.Problems) > 0 {
 			return JoinProblems(c.Problems)
@@ -94,7 +94,7 @@ func JoinProblems(problems []error) (joined error) {
 }
 
 // DetailedMessages returns the messages of all problems at the given level, including their private details.
-func (l List) DetailedMessages(level Level) (texts []string) {
+func (l CheckList) DetailedMessages(level Level) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {
@@ -106,7 +106,7 @@ func (l List) DetailedMessages(level Level) (texts []string) {
 }
 
 // Warnings returns the messages of all problems at level Warn.
-func (l List) Warnings() (texts []string) {
+func (l CheckList) Warnings() (texts []string) {
 	for _, f := range l.Findings() {
 		if f.Level == Warn {
 			texts = append(texts, f.Text)
@@ -116,7 +116,7 @@ func (l List) Warnings() (texts []string) {
 }
 
 // NewMetricsCollector returns a collector for dcann_check, dcann_warning, and a readiness gauge.
-func NewMetricsCollector(readyGaugeName string, checks func() List) metric.CollectorFunc {
+func NewMetricsCollector(readyGaugeName string, checks func() CheckList) metric.CollectorFunc {
 	return func(s metric.SampleWriter) {
 		list := checks()
 		warns := false

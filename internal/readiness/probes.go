@@ -11,7 +11,7 @@ import (
 // ProbeHandler serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's health
 // checks use OPTIONS.
 type ProbeHandler struct {
-	Checks     func() List
+	Checks     func() CheckList
 	Audience   Audience
 	Server     ServerInfo
 	PathPrefix func() string // returns the endpoints' path prefix, with a trailing slash; nil means "/"

@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	healthy  = List{Fail.Check("store", nil), Warn.NewCheckFromMessages("disk", ""), Warn.NewConditionalCheck("zone", false, "old")}
-	degraded = List{Fail.Check("store"), Warn.NewCheckFromMessages("disk", "low", "slow").WithoutWarningMetric(), Note.NewCheckFromMessages("hint", "fine")}
-	failing  = List{Warn.NewConditionalCheck("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
+	healthy  = CheckList{Fail.Check("store", nil), Warn.NewCheckFromMessages("disk", ""), Warn.NewConditionalCheck("zone", false, "old")}
+	degraded = CheckList{Fail.Check("store"), Warn.NewCheckFromMessages("disk", "low", "slow").WithoutWarningMetric(), Note.NewCheckFromMessages("hint", "fine")}
+	failing  = CheckList{Warn.NewConditionalCheck("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
 )
 
 func ask(h http.Handler, method, target string) string {
@@ -28,7 +28,7 @@ func ask(h http.Handler, method, target string) string {
 
 func TestReadyzDetailDependsOnAudience(t *testing.T) {
 	for _, test := range []struct {
-		checks     List
+		checks     CheckList
 		to         Audience
 		text, json string
 	}{
@@ -43,7 +43,7 @@ func TestReadyzDetailDependsOnAudience(t *testing.T) {
 			`{"name":"zone","level":"warn","text":"old"},{"name":"store","level":"fail","cause":"disk-full","text":"full"},` +
 			`{"name":"store","level":"fail","text":"slow"}],"role":"gate"}`},
 	} {
-		p := ProbeHandler{Checks: func() List { return test.checks }, Audience: test.to, Server: ServerInfo{Role: "gate"}}
+		p := ProbeHandler{Checks: func() CheckList { return test.checks }, Audience: test.to, Server: ServerInfo{Role: "gate"}}
 		for _, method := range []string{http.MethodGet, http.MethodOptions} { // HAProxy checks with OPTIONS by default
 			if got := ask(p, method, "/readyz"); got != test.text {
 				t.Errorf("%s: got %q, want %q", method, got, test.text)
@@ -62,7 +62,7 @@ func TestProbeResponsesAreUncacheablePlainText(t *testing.T) {
 	const want = "map[Cache-Control:[no-store] Content-Type:[text/plain; charset=utf-8] X-Content-Type-Options:[nosniff]]"
 	for _, path := range []string{"/livez", "/readyz"} {
 		w := httptest.NewRecorder()
-		ProbeHandler{Checks: func() List { return healthy }}.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		ProbeHandler{Checks: func() CheckList { return healthy }}.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
 		if got := fmt.Sprint(w.Header()); got != want {
 			t.Errorf("%s: got %s, want %s", path, got, want)
 		}
@@ -71,7 +71,7 @@ func TestProbeResponsesAreUncacheablePlainText(t *testing.T) {
 
 func TestMetricsReflectCheckResults(t *testing.T) {
 	for _, test := range []struct {
-		checks List
+		checks CheckList
 		want   []string
 	}{
 		{healthy, []string{`dcann_check{level="warn",name="zone"} 0`, "dcann_ready 1", "dcann_warning 0"}},
@@ -79,7 +79,7 @@ func TestMetricsReflectCheckResults(t *testing.T) {
 		{failing, []string{`dcann_check{level="fail",name="store"} 1`, "dcann_ready 0", "dcann_warning 1"}},
 	} {
 		metrics := prometheus.NewRegistry()
-		metrics.MustRegister(NewMetricsCollector("dcann_ready", func() List { return test.checks }))
+		metrics.MustRegister(NewMetricsCollector("dcann_ready", func() CheckList { return test.checks }))
 		got := ask(promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}), http.MethodGet, "/")
 		for _, line := range test.want {
 			if !strings.Contains(got, "\n"+line+"\n") {

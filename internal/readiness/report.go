@@ -54,7 +54,7 @@ type ServerInfo struct {
 }
 
 // Findings returns the problems of all checks.
-func (l List) Findings() (all []Finding) {
+func (l CheckList) Findings() (all []Finding) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			all = append(all, Finding{Check: c.Name, Level: c.Level, Cause: cause.Of(err), Text: err.Error()})
@@ -74,7 +74,7 @@ func FirstFindingText(findings []Finding, checkName string) string {
 }
 
 // Report returns the full /readyz report for a server with these checks.
-func (l List) Report(server ServerInfo) Report {
+func (l CheckList) Report(server ServerInfo) Report {
 	r := Report{Ready: l.Err() == nil, Checks: l.Findings(), ServerInfo: server}
 	if r.Ready {
 		r.Warnings = l.Warnings()

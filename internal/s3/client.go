@@ -1,7 +1,7 @@
 // Package s3 is the S3 client code that is shared by all backups and by a gate's file storage. It handles bucket URLs,
 // credentials, connections, error diagnosis and multipart uploads.
 //
-// Start with Connect.
+// Start with NewClient.
 package s3
 
 import (
@@ -83,9 +83,9 @@ func isPlainURL(u *url.URL) bool {
 	return u.Host != "" && !hasCredentials && !hasExtras
 }
 
-// Connect finds the credentials, and returns a client. It sends no request to the S3 server. If a cloud role's credentials agent
-// is temporarily unavailable, Connect succeeds, and the client's requests fail until the agent is back.
-func Connect(o Options) (*Client, error) {
+// NewClient finds the credentials, and returns a client. It sends no request to the S3 server. If a cloud role's credentials agent
+// is temporarily unavailable, NewClient succeeds, and the client's requests fail until the agent is back.
+func NewClient(o Options) (*Client, error) {
 	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	endpoint, err := ParseEndpoint(cmp.Or(given, "https://s3.amazonaws.com"))
 	if err != nil {

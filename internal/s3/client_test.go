@@ -11,7 +11,7 @@ func TestExplicitEndpointIsNotRewrittenToDualStack(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 
 	for _, host := range []string{"s3.eu-west-3.amazonaws.com", "s3.dualstack.eu-west-3.amazonaws.com"} {
-		c, err := Connect(Options{Endpoint: "https://" + host, Region: "eu-west-3"})
+		c, err := NewClient(Options{Endpoint: "https://" + host, Region: "eu-west-3"})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -61,7 +61,7 @@ func (c *Client) checkCredentials() error {
 	// The credentials chain discards its providers' errors, so read the file again to get the error. Report only the error's
 	// cause, because the parser's message may quote a key.
 	_, err := file.RetrieveWithCredContext(nil)
-	reason := cmp.Or(errtext.Cause(err), "it has no keys for the profile")
+	reason := cmp.Or(errtext.PublicCause(err), "it has no keys for the profile")
 	if file.Filename != "" {
 		return fmt.Errorf("%s-credentials %s: %s: expected a file in UTF-8 that this user can read, with the lines [default], "+
 			"aws_access_key_id = … and aws_secret_access_key = …", c.options.Setting, file.Filename, reason)

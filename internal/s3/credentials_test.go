@@ -73,7 +73,7 @@ func (c *cloud) serveKeys(w http.ResponseWriter, r *http.Request) {
 
 func (c *cloud) connect(t *testing.T) *Client {
 	t.Helper()
-	client, err := Connect(c.options)
+	client, err := NewClient(c.options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestFallbackToInstanceCredentialsIsOptIn(t *testing.T) {
 		c := newCloud(t, http.StatusOK)
 
 		for _, options := range []Options{{}, {InstanceCredentials: true, CredentialsFile: filepath.Join(t.TempDir(), "absent")}} {
-			if _, err := Connect(options); err == nil {
+			if _, err := NewClient(options); err == nil {
 				t.Errorf("%+v: got a client, want an error for the missing keys", options)
 			}
 		}
@@ -217,7 +217,7 @@ func TestConnectFailsFastIfCloudRoleIsMissing(t *testing.T) {
 		c := newCloud(t, http.StatusNotFound)
 
 		began := time.Now()
-		_, err := Connect(c.options)
+		_, err := NewClient(c.options)
 		if IsUnavailable(err) || !strings.Contains(fmt.Sprint(err), "has issued no keys: 404") || time.Since(began) > 0 {
 			t.Errorf("got %v after %s, want a permanent error with the agent's status at once", err, time.Since(began))
 		}

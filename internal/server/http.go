@@ -28,7 +28,7 @@ type Parts struct {
 	Close func() error
 
 	// Checks returns the server's own checks. It must not block.
-	Checks func() readiness.List
+	Checks func() readiness.CheckList
 	// FaultLevel is the readiness level that is reported if an ssh-agent fails to sign, or if an organisation's server has a
 	// damaged cache. The default is readiness.Fail.
 	FaultLevel readiness.Level
@@ -189,8 +189,8 @@ func (h *HTTP) AnnounceReady() {
 }
 
 // Checks returns the checks common to all servers, plus Parts.Checks. Call it only after the parts have been opened.
-func (h *HTTP) Checks() readiness.List {
-	list := readiness.List{
+func (h *HTTP) Checks() readiness.CheckList {
+	list := readiness.CheckList{
 		readiness.Fail.Check("serving", h.Drain.Err()),
 		cmp.Or(h.parts.FaultLevel, readiness.Fail).Check("signer", h.signers.err()),
 	}

@@ -43,7 +43,7 @@ func NewLogQueue(out io.Writer) *LogQueue {
 	return q
 }
 
-// queuedHandler is the slog.Handler of a server's logger. The node's metrics call its Dropped method.
+// queuedHandler is the slog.Handler of a server's logger. The node's metrics call its DroppedLines method.
 type queuedHandler struct {
 	slog.Handler
 	*LogQueue
@@ -123,8 +123,8 @@ func (q *LogQueue) logDropped(lines uint64) error {
 	return direct.Handle(context.Background(), r)
 }
 
-// Dropped returns how many lines were lost since the start. It is safe for concurrent use.
-func (q *LogQueue) Dropped() uint64 {
+// DroppedLines returns how many lines were lost since the start. It is safe for concurrent use.
+func (q *LogQueue) DroppedLines() uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.dropped

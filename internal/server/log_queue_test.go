@@ -56,7 +56,7 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 			synctest.Wait() // the first line is being written, so it has left the queue
 		}
 
-		dropped := q.Dropped()
+		dropped := q.DroppedLines()
 		if dropped == 0 || dropped > lines/2+lines/4 {
 			t.Errorf("%d of %d lines of 1 KB are lost: expected those that do not fit into %d bytes", dropped, lines, maxQueuedLog)
 		}
@@ -94,8 +94,8 @@ func TestDroppedLinesAreReportedWhenLogReaderRecovers(t *testing.T) {
 		}
 
 		synctest.Wait()
-		if q.Dropped() != 3 {
-			t.Errorf("%d lines are counted as lost: expected 3", q.Dropped())
+		if q.DroppedLines() != 3 {
+			t.Errorf("%d lines are counted as lost: expected 3", q.DroppedLines())
 		}
 
 		r.gone = false

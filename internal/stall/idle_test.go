@@ -43,7 +43,7 @@ func TestIdleTimeoutExcludesTimeSpentByCaller(t *testing.T) {
 			pipe := func(r io.Reader) io.Reader { return slowReader{r, t.Context(), time.Hour} }
 			r, _ := http.NewRequestWithContext(t.Context(), http.MethodPut, "/", pipe(strings.NewReader("shoes")))
 			var text []byte
-			answer, err := IdleTimeoutTransport{Next: slowEcho(serverPause), Limit: time.Minute, StallError: Error(time.Minute)}.RoundTrip(r)
+			answer, err := IdleTimeoutTransport{Next: slowEcho(serverPause), Limit: time.Minute, StallError: UnresponsiveError(time.Minute)}.RoundTrip(r)
 			if err == nil {
 				defer answer.Body.Close()
 				text, err = io.ReadAll(pipe(answer.Body))

@@ -28,7 +28,7 @@ func (a *Activity) IdleFor() time.Duration {
 }
 
 // WithIdleTimeout returns a context that is cancelled once all activities have been idle for the timeout. Idle time before this
-// call does not count. The cancellation's cause wraps a stall.Error and context.DeadlineExceeded. Call stop when the wait is over.
+// call does not count. The cancellation's cause wraps a stall.UnresponsiveError and context.DeadlineExceeded. Call stop when the wait is over.
 func WithIdleTimeout(ctx context.Context, timeout time.Duration, activities ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
@@ -40,7 +40,7 @@ func WithIdleTimeout(ctx context.Context, timeout time.Duration, activities ...*
 			silent = min(silent, party.IdleFor())
 		}
 		if silent >= timeout {
-			cancel(fmt.Errorf("%w: %w", Error(timeout), context.DeadlineExceeded))
+			cancel(fmt.Errorf("%w: %w", UnresponsiveError(timeout), context.DeadlineExceeded))
 			return
 		}
 

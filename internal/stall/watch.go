@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// Error reports that a peer has been unresponsive for this duration.
-type Error time.Duration
+// UnresponsiveError reports that a peer has been unresponsive for this duration.
+type UnresponsiveError time.Duration
 
-func (e Error) Error() string { return "silent for " + time.Duration(e).String() }
+func (e UnresponsiveError) Error() string { return "silent for " + time.Duration(e).String() }
 
-// IsStallError reports whether err wraps a stall.Error.
+// IsStallError reports whether err wraps a stall.UnresponsiveError.
 func IsStallError(err error) bool {
-	_, ok := errors.AsType[Error](err)
+	_, ok := errors.AsType[UnresponsiveError](err)
 	return ok
 }
 
@@ -58,7 +58,7 @@ func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(contex
 
 	stopCounting := StartPeriodic(ctx, timeout/steps, func(context.Context) {
 		if w.silent.Add(1) >= steps {
-			cancel(Error(timeout))
+			cancel(UnresponsiveError(timeout))
 		}
 	})
 	stopPinging := StartPeriodic(ctx, timeout/steps, func(ctx context.Context) {
@@ -75,7 +75,7 @@ func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(contex
 	return ctx, w
 }
 
-// TranslateError converts a failed call's err to a stall.Error if the PingWatcher cancelled the call. Otherwise it returns err.
+// TranslateError converts a failed call's err to a stall.UnresponsiveError if the PingWatcher cancelled the call. Otherwise it returns err.
 func (w *PingWatcher) TranslateError(err error) error { return explain(err, w.cause()) }
 
 // explain returns "cause" if a call failed because of a stall, and err otherwise. "cause" is the reason why the call's context

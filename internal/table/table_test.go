@@ -25,7 +25,7 @@ func readKeys(text, columnFlag string) (string, error) {
 	var all []string
 	for err == nil {
 		var row Row
-		if row, err = t.Next(); err == nil {
+		if row, err = t.NextRow(); err == nil {
 			all = append(all, fmt.Sprintf("%d:%s", row.Line, row.Cell(t.Key)))
 		}
 	}
@@ -99,7 +99,7 @@ func TestLiteralQuotesInCellDoNotAffectOtherCells(t *testing.T) {
 		`5" disk`:            `5" disk`,
 	} {
 		text := expand("name,passport,note,city\n" + typed + ",$A,\"a,\"\" \nb\", Ulm\n")
-		row, err := must(Open(strings.NewReader(text), IdentifierColumn(""))).Next()
+		row, err := must(Open(strings.NewReader(text), IdentifierColumn(""))).NextRow()
 		if want := []string{want, expand("$A"), "a,\" \nb", " Ulm"}; !slices.Equal(row.Cells, want) || err != nil {
 			t.Errorf("%s: got %q, %v, want %q", typed, row.Cells, err, want)
 		}
@@ -232,7 +232,7 @@ func FuzzTable(f *testing.F) {
 		_, _ = table.FindColumn(StrandColumn(columnFlag))
 		names := table.ColumnNames("passport")
 		for line := 0; ; {
-			row, err := table.Next()
+			row, err := table.NextRow()
 			if err != nil {
 				return
 			}

@@ -111,28 +111,28 @@ func (p *Application) AsQueueEntry() *Entry {
 	return newEntry(shown, p.Head.Record)
 }
 
-// Detail is one item of an application that an approval confirms, such as the name or a use.
-type Detail struct {
+// ApplicationDetail is one item of an application that an approval confirms, such as the name or a use.
+type ApplicationDetail struct {
 	Name, Value string
 	Use         *registry.Purpose // set if the detail is a use
 	Change      string            // describes how the value has changed; empty if it has not
 }
 
 // Details returns the items that an approval would confirm.
-func (p *Application) Details() []Detail {
+func (p *Application) Details() []ApplicationDetail {
 	return compare(cmp.Or(p.accredited, p.Head.Record), p.Head.Record)
 }
 
 // ChangesSince returns the details that have changed since an earlier decision.
-func (p *Application) ChangesSince(d Decision) ([]Detail, error) {
+func (p *Application) ChangesSince(d Decision) ([]ApplicationDetail, error) {
 	then, err := registry.ReplayOperation([]byte(d.Operation))
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(compare(then.Record, p.Head.Record), func(d Detail) bool { return d.Change == "" }), nil
+	return slices.DeleteFunc(compare(then.Record, p.Head.Record), func(d ApplicationDetail) bool { return d.Change == "" }), nil
 }
 
-func compare(was, record *registry.Record) (all []Detail) {
+func compare(was, record *registry.Record) (all []ApplicationDetail) {
 	before := identityOf(was)
 	for i, now := range identityOf(record) {
 		if now != before[i] {
@@ -142,7 +142,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 	}
 
 	for _, use := range record.Uses {
-		d := Detail{Name: "use", Value: input.FormatUse(use), Use: &use}
+		d := ApplicationDetail{Name: "use", Value: input.FormatUse(use), Use: &use}
 		if !slices.ContainsFunc(was.Uses, use.Equal) {
 			d.Change = "NEW"
 		}
@@ -151,12 +151,12 @@ func compare(was, record *registry.Record) (all []Detail) {
 
 	for _, use := range was.Uses {
 		if !slices.ContainsFunc(record.Uses, use.Equal) {
-			all = append(all, Detail{"no longer", input.FormatUse(use), &use, "DROPPED"})
+			all = append(all, ApplicationDetail{"no longer", input.FormatUse(use), &use, "DROPPED"})
 		}
 	}
 
 	for _, e := range record.Endpoints {
-		all = append(all, Detail{Name: "endpoint", Value: e.URL + " (it can change without you)"})
+		all = append(all, ApplicationDetail{Name: "endpoint", Value: e.URL + " (it can change without you)"})
 	}
 	return all
 }
@@ -226,7 +226,7 @@ func (p *Application) Past() string {
 		return fmt.Sprintf("WARNING: what has changed since its last accreditation is not known: %v", p.unknown)
 	case p.accredited == nil:
 		return "it has never been accredited"
-	case !slices.ContainsFunc(p.Details(), func(d Detail) bool { return d.Change != "" }):
+	case !slices.ContainsFunc(p.Details(), func(d ApplicationDetail) bool { return d.Change != "" }):
 		return "nothing of this has changed since its last accreditation"
 	}
 	return ""
@@ -278,8 +278,8 @@ func CheckNameIsNotDeceptive(name string) error {
 }
 
 // identityOf returns the details of an organisation's identity. Changing any of them makes the organisation pending.
-func identityOf(r *registry.Record) []Detail {
-	return []Detail{{Name: "name", Value: fmt.Sprintf("%q", r.Name)}, {Name: "LEI", Value: cmp.Or(r.LEI, "none")},
+func identityOf(r *registry.Record) []ApplicationDetail {
+	return []ApplicationDetail{{Name: "name", Value: fmt.Sprintf("%q", r.Name)}, {Name: "LEI", Value: cmp.Or(r.LEI, "none")},
 		{Name: "jurisdiction", Value: string(r.Jurisdiction)}, {Name: "roles", Value: joinRoles(r.Roles)},
 		{Name: "domain", Value: cmp.Or(r.Domain, "none")}}
 }

@@ -69,7 +69,7 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 	if d.Verdict == Declined {
 		s.Status = registry.OrgSuspended
 		s.Epoch = 1
-		s.Reason = decline.Reason(head.Seq, "")
+		s.Reason = decline.FormatReason(head.Seq, "")
 	}
 	return s
 }

@@ -135,7 +135,7 @@ func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
 		// Each correction is a new application, which can be declined again.
 		c.update(id, named("Firm SA"))
 		c.expectWaiting(1)
-		c.setStatus(id, registry.OrgSuspended, decline.Reason(1, ""))
+		c.setStatus(id, registry.OrgSuspended, decline.FormatReason(1, ""))
 		c.expectWaiting(0)
 		c.update(id, named("Firm SAS"))
 		late := c.sign([]byte(declineAtDesk()))

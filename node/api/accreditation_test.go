@@ -105,7 +105,7 @@ func TestDIDMetadataAndJWKSReflectAccreditationStatus(t *testing.T) {
 // cutOffCluster is a node that has lost its leader.
 type cutOffCluster struct{ Cluster }
 
-func (cutOffCluster) CheckBoundedRead() error {
+func (cutOffCluster) CheckStalenessWithinLimit() error {
 	return registry.Errorf(registry.Unavailable, "no leader")
 }
 

@@ -12,10 +12,10 @@ import (
 
 // AsOf returns the freshness headers of this node's state. Call it before the lookup, so that the response is at least as
 // fresh as its headers claim.
-func (s *localState) AsOf() lookup.AsOf { return s.asOfAge(s.cluster.Staleness()) }
+func (s *localState) AsOf() lookup.FreshnessHeaders { return s.asOfAge(s.cluster.Staleness()) }
 
-func (s *localState) asOfAge(age time.Duration, known bool) lookup.AsOf {
-	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(age, known), Sealed: s.sealedValue()}
+func (s *localState) asOfAge(age time.Duration, known bool) lookup.FreshnessHeaders {
+	return lookup.FreshnessHeaders{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(age, known), Sealed: s.sealedValue()}
 }
 
 // indexHeader caches the last formatted value of Dcann-Index.

@@ -129,9 +129,9 @@ type manualCluster struct {
 	st *state.Store
 }
 
-func (d manualCluster) CheckBoundedRead() error          { return nil }
-func (d manualCluster) ReadIndex(context.Context) error  { return nil }
-func (d manualCluster) Staleness() (time.Duration, bool) { return 0, true }
+func (d manualCluster) CheckStalenessWithinLimit() error              { return nil }
+func (d manualCluster) AwaitAcknowledgedWrites(context.Context) error { return nil }
+func (d manualCluster) Staleness() (time.Duration, bool)              { return 0, true }
 func (d manualCluster) AppliedIndex() uint64 {
 	index, _ := d.st.AppliedIndexAndTerm()
 	return index
@@ -179,7 +179,7 @@ func (d manualCluster) installPolicy(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p, _, err := d.st.Check(parsed, 0)
+	p, _, err := d.st.ValidateAndBuildProposal(parsed, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -195,7 +195,7 @@ func (d manualCluster) create(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, _, err := d.st.Check(op, registry.MillisOf(time.Now()))
+	p, _, err := d.st.ValidateAndBuildProposal(op, registry.MillisOf(time.Now()))
 	if err != nil {
 		t.Fatal(err)
 	}

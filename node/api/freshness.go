@@ -16,10 +16,10 @@ import (
 // wait twice: for min_index and for the leader. Each wait takes at most wire.MaxWait.
 //
 // The error's kind is Conflict if a restore from a backup has lost the Raft entry at min_index, and Unavailable otherwise.
-func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness) (lookup.AsOf, error) {
+func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness) (lookup.FreshnessHeaders, error) {
 	if f.MinIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
-			return lookup.AsOf{}, err
+			return lookup.FreshnessHeaders{}, err
 		}
 	}
 
@@ -43,27 +43,27 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness
 // The data's age is read twice: first by CheckBoundedRead, and then for the header. Between the two readings, the clock may jump
 // or the process may be paused. The second reading is therefore checked too, so that the header never shows an age above the
 // bound.
-func (s *localState) bounded() (lookup.AsOf, error) {
-	if err := s.cluster.CheckBoundedRead(); err != nil {
-		return lookup.AsOf{}, err
+func (s *localState) bounded() (lookup.FreshnessHeaders, error) {
+	if err := s.cluster.CheckStalenessWithinLimit(); err != nil {
+		return lookup.FreshnessHeaders{}, err
 	}
 
 	age, known := s.cluster.Staleness()
 	if !known || age > wire.MaxStaleness {
-		return lookup.AsOf{}, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
+		return lookup.FreshnessHeaders{}, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
 			Detail: "this node's data may be too old for a bounded read: try again, or use another node"}
 	}
 	return s.asOfAge(age, true), nil
 }
 
 // linearizable waits until this node has applied every write that was acknowledged before the call (Raft's ReadIndex).
-func (s *localState) linearizable(ctx context.Context) (lookup.AsOf, error) {
+func (s *localState) linearizable(ctx context.Context) (lookup.FreshnessHeaders, error) {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
-	if err := s.cluster.ReadIndex(ctx); err != nil {
-		return lookup.AsOf{}, waitError(err, "a confirmation of leadership")
+	if err := s.cluster.AwaitAcknowledgedWrites(ctx); err != nil {
+		return lookup.FreshnessHeaders{}, waitError(err, "a confirmation of leadership")
 	}
-	return lookup.AsOf{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(0, true), Sealed: s.sealedValue()}, nil
+	return lookup.FreshnessHeaders{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(0, true), Sealed: s.sealedValue()}, nil
 }
 
 // justStarted reports whether this node has not heard from a leader since it started. The first contact usually takes less than a
@@ -86,14 +86,14 @@ func (s *localState) waitIndex(ctx context.Context, f lookup.RequiredFreshness) 
 		return nil
 	}
 	if f.Consistency == wire.Bounded {
-		if err := s.cluster.CheckBoundedRead(); err != nil && !s.justStarted() {
+		if err := s.cluster.CheckStalenessWithinLimit(); err != nil && !s.justStarted() {
 			return err
 		}
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
-	if err := s.cluster.WaitIndex(ctx, index); err != nil {
+	if err := s.cluster.AwaitAppliedIndex(ctx, index); err != nil {
 		return waitError(err, "index "+f.MinIndex.String())
 	}
 	return check() // a restore during the wait may have put another entry at that index

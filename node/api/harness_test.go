@@ -100,11 +100,11 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	if options.raft != nil {
 		raft = options.raft(cl)
 	}
-	config.Checks = func() readiness.List {
-		if faulty, ok := raft.(interface{ Ready() error }); ok {
-			return readiness.List{readiness.Fail.Check("reads", faulty.Ready())}
+	config.Checks = func() readiness.CheckList {
+		if faulty, ok := raft.(interface{ CheckReady() error }); ok {
+			return readiness.CheckList{readiness.Fail.Check("reads", faulty.CheckReady())}
 		}
-		return readiness.List{readiness.Fail.Check("reads", cl.NotReadyReasons()...)}
+		return readiness.CheckList{readiness.Fail.Check("reads", cl.NotReadyReasons()...)}
 	}
 	if f.Server, err = New(config, raft, store, slog.New(slog.NewTextHandler(f.log, nil))); err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func (steadyClocks) Boot() string             { return "boot" }
 func (f *fixture) installPolicy(change func(*registry.Policy)) {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
 	defer cancel()
-	if err := retry.Run(ctx, retry.Policy{For: retry.Forever, First: 2 * time.Millisecond}, f.cluster.CheckBoundedRead); err != nil {
+	if err := retry.Run(ctx, retry.Policy{For: retry.Forever, First: 2 * time.Millisecond}, f.cluster.CheckStalenessWithinLimit); err != nil {
 		f.Fatal(err)
 	}
 

@@ -32,16 +32,16 @@ func TestHomePageWarnsOfUnreachableVoters(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		for _, c := range []struct {
-			voters lookup.Voters
+			voters lookup.VoterStatus
 			banner string
 			advice string // the manual page that the home page refers to
 		}{
-			{lookup.Voters{Total: 3}, "", ""},
-			{lookup.Voters{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached.", "docs/runbook.md"},
-			{lookup.Voters{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node.", "docs/disaster.md"},
-			{lookup.Voters{Total: 3, Leaderless: true}, "Writes have stopped at this node.", "docs/disaster.md"},
+			{lookup.VoterStatus{Total: 3}, "", ""},
+			{lookup.VoterStatus{Total: 3, Lost: []string{"n2"}}, "1 of 3 voters can't be reached.", "docs/runbook.md"},
+			{lookup.VoterStatus{Total: 4, Lost: []string{"n2", "n3"}}, "Writes have stopped at this node.", "docs/disaster.md"},
+			{lookup.VoterStatus{Total: 3, Leaderless: true}, "Writes have stopped at this node.", "docs/disaster.md"},
 		} {
-			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() lookup.Voters { return c.voters } }})
+			f := newFixture(t, fixtureOptions{api: func(config *Config) { config.Voters = func() lookup.VoterStatus { return c.voters } }})
 			page := f.get("/").body
 			advice := regexp.MustCompile(`(?s)dcann cluster status.*(docs/\w+\.md)|$`).FindSubmatch(page)[1]
 			if string(advice) != c.advice {

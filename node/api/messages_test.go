@@ -21,8 +21,8 @@ type bootstrappingCluster struct {
 	ready, space error
 }
 
-func (f bootstrappingCluster) Ready() error { return f.ready }
-func (f bootstrappingCluster) Space() error { return f.space }
+func (f bootstrappingCluster) CheckReady() error { return f.ready }
+func (f bootstrappingCluster) Space() error      { return f.space }
 
 // A node without a policy must report what it is waiting for, and must not tell clients to ask the operator.
 func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
@@ -44,8 +44,8 @@ func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 		"first policy is being written": {},
 	} {
 		cl.st = st
-		checks := readiness.List{readiness.Fail.Check("reads", cl.ready), readiness.Fail.Check("policy", cmp.Or(cl.space, ErrNoPolicy))}
-		s, err := New(Config{Checks: func() readiness.List { return checks }}, cl, st, slog.New(slog.DiscardHandler))
+		checks := readiness.CheckList{readiness.Fail.Check("reads", cl.ready), readiness.Fail.Check("policy", cmp.Or(cl.space, ErrNoPolicy))}
+		s, err := New(Config{Checks: func() readiness.CheckList { return checks }}, cl, st, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -177,19 +177,19 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 // its own state to predict the leader's result. The node first catches up with the leader, because a lagging node could wrongly
 // reject the operation.
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, limitErr error) (state.Result, error) {
-	if err := s.cluster.ReadIndex(ctx); err != nil {
+	if err := s.cluster.AwaitAcknowledgedWrites(ctx); err != nil {
 		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
 
 	// The result also depends on the leader's clock, because the operation's signing time (iat) must be close to that clock. The
 	// function "passes" reports whether a leader with the given clock would accept the operation.
 	passes := func(clock registry.Millis) bool {
-		_, _, err := s.state.Check(op, clock)
+		_, _, err := s.state.ValidateAndBuildProposal(op, clock)
 		return err == nil
 	}
 
 	now := registry.MillisOf(s.config.Clock.Now())
-	_, earlier, err := s.state.Check(op, now)
+	_, earlier, err := s.state.ValidateAndBuildProposal(op, now)
 	signedAt := registry.Millis(op.Iat * 1000) // iat is in Unix seconds
 	switch {
 	case earlier != nil: // a duplicate gets the result of the first submission

@@ -130,7 +130,7 @@ func TestPagedListIncludesEveryOrganisation(t *testing.T) {
 		defer cancel()
 		c := echo.New().NewContext(httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil), httptest.NewRecorder())
 		var rendered int
-		err := f.ServePage(c, lookup.AsOf{}, wire.MaxPage, func(ctx context.Context, p *lookup.ThrottledPage) error {
+		err := f.ServePage(c, lookup.FreshnessHeaders{}, wire.MaxPage, func(ctx context.Context, p *lookup.ThrottledPage) error {
 			cancel()
 			err := recordHandlers{f.writes.localState}.renderOrganisations(ctx, p, state.OrganisationQuery{})
 			rendered = wire.MaxPage - p.Left

@@ -34,7 +34,7 @@ type generator struct {
 // noWaitCluster is a cluster that refuses to wait for an index.
 type noWaitCluster struct{ Cluster }
 
-func (c noWaitCluster) WaitIndex(_ context.Context, index uint64) error {
+func (c noWaitCluster) AwaitAppliedIndex(_ context.Context, index uint64) error {
 	if index > c.AppliedIndex() {
 		return registry.Errorf(registry.Unavailable, "index %d is not there yet", index)
 	}

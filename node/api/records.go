@@ -16,7 +16,7 @@ import (
 type nodeRecords struct{ *localState }
 
 // TryBarrier implements lookup.RecordSource.
-func (o nodeRecords) TryBarrier() (lookup.AsOf, bool) {
+func (o nodeRecords) TryBarrier() (lookup.FreshnessHeaders, bool) {
 	at, err := o.bounded()
 	return at, err == nil
 }

@@ -212,14 +212,14 @@ type faultyCluster struct {
 	delay       time.Duration // how long Submit waits, unless Submit's context ends earlier
 }
 
-func (c *faultyCluster) CheckBoundedRead() error {
+func (c *faultyCluster) CheckStalenessWithinLimit() error {
 	if c.cutOff.Load() {
 		return registry.Errorf(registry.Unavailable, "cut off")
 	}
 	return c.bounded
 }
 
-func (c *faultyCluster) ReadIndex(ctx context.Context) error {
+func (c *faultyCluster) AwaitAcknowledgedWrites(ctx context.Context) error {
 	c.observe(ctx)
 	if c.onReadIndex != nil {
 		c.onReadIndex()
@@ -227,12 +227,12 @@ func (c *faultyCluster) ReadIndex(ctx context.Context) error {
 	return c.read
 }
 
-func (c *faultyCluster) WaitIndex(ctx context.Context, _ uint64) error {
+func (c *faultyCluster) AwaitAppliedIndex(ctx context.Context, _ uint64) error {
 	c.observe(ctx)
 	return c.wait
 }
 
-func (c *faultyCluster) Ready() error { return c.ready }
+func (c *faultyCluster) CheckReady() error { return c.ready }
 
 func (c *faultyCluster) Staleness() (time.Duration, bool) {
 	if c.staleness != nil {

@@ -63,14 +63,14 @@ type Header struct {
 	// if there is none.
 	Published string `json:"published,omitzero"`
 
-	Files []File `json:"files"` // NewSourceDir fills this list, sorted by name
+	Files []FileInfo `json:"files"` // NewSourceDir fills this list, sorted by name
 }
 
 // unknownAge represents a zero Header.AsOf in the JSON. The zero time itself is unsuitable: the encoder would omit it, so the
 // archive would look current. Earlier releases also reject a header that contains the zero time.
 var unknownAge = time.Unix(0, 0).UTC()
 
-type File struct {
+type FileInfo struct {
 	Name string `json:"name"` // matches [A-Za-z0-9._-]{1,128}, and is neither "." nor ".."
 	Size int64  `json:"size"` // bytes
 }

@@ -33,7 +33,7 @@ func NewSourceDir(fs vfs.FS, dir string, h Header) (*SourceDir, error) {
 	}
 
 	slices.Sort(names)
-	h.Files = make([]File, 0, len(names))
+	h.Files = make([]FileInfo, 0, len(names))
 	for _, name := range names {
 		info, err := fs.Stat(fs.PathJoin(dir, name))
 		if err != nil {
@@ -42,7 +42,7 @@ func NewSourceDir(fs vfs.FS, dir string, h Header) (*SourceDir, error) {
 		if !info.Mode().IsRegular() {
 			return nil, fmt.Errorf("archive %s: %q is not a regular file", dir, name)
 		}
-		h.Files = append(h.Files, File{Name: name, Size: info.Size()})
+		h.Files = append(h.Files, FileInfo{Name: name, Size: info.Size()})
 	}
 
 	start, err := h.encode()

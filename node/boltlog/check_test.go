@@ -17,7 +17,7 @@ func TestErrorSuggestsResetIfFileIsDamaged(t *testing.T) {
 	t.Parallel()
 	const page = 4096
 	path := filepath.Join(t.TempDir(), "raft.db")
-	db, err := Open(path, Options(1<<20))
+	db, err := Open(path, NewBoltOptions(1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestErrorSuggestsResetIfFileIsDamaged(t *testing.T) {
 			if err := os.WriteFile(path, tt.damage(bytes.Clone(whole)), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			db, err := Open(path, Options(1<<20))
+			db, err := Open(path, NewBoltOptions(1<<20))
 			if err == nil {
 				t.Fatalf("Open succeeded (Close: %v), want an error", db.Close())
 			}
@@ -81,7 +81,7 @@ func TestErrorSuggestsResetIfFileIsDamaged(t *testing.T) {
 	}
 
 	// The original still opens, so the errors above are due to the damage.
-	db, err = Open(path, Options(1<<20))
+	db, err = Open(path, NewBoltOptions(1<<20))
 	if err != nil {
 		t.Fatalf("opening the undamaged log: %v", err)
 	}
@@ -96,7 +96,7 @@ func TestErrorSuggestsResetIfFileIsDamaged(t *testing.T) {
 func TestOSErrorIsNotReportedAsDamage(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "raft.db")
 	open := func() error {
-		db, err := Open(path, Options(1<<20))
+		db, err := Open(path, NewBoltOptions(1<<20))
 		if err != nil {
 			return err
 		}

@@ -60,8 +60,8 @@ func (f *File) checkEnds() error {
 	return nil
 }
 
-// Bounds returns the indexes of the first and the last entry. Both are 0 if the log is empty.
-func (f *File) Bounds() (first, last uint64, err error) {
+// IndexRange returns the indexes of the first and the last entry. Both are 0 if the log is empty.
+func (f *File) IndexRange() (first, last uint64, err error) {
 	b := f.bounds.Load()
 	return b.first, b.last, nil
 }

@@ -31,7 +31,7 @@ func (h *logContents) read(path string) error {
 		return err
 	}
 	defer db.Close()
-	if h.First, h.Last, err = db.Bounds(); err != nil {
+	if h.First, h.Last, err = db.IndexRange(); err != nil {
 		return err
 	}
 

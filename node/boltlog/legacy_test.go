@@ -163,7 +163,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	})
 
 	before := contentOf(t, path)
-	_, err := Open(path, Options(0))
+	_, err := Open(path, NewBoltOptions(0))
 	if err == nil || IsDamageError(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote the Raft log, in format 2") {
 		t.Errorf("got %v, want the file, its format and the newer release, and no damage", err)
 	}

@@ -13,7 +13,7 @@ import (
 
 // unsynced returns options for a log that is never synced, and so need not survive a crash.
 func unsynced(mapped int64) *bbolt.Options {
-	o := Options(mapped)
+	o := NewBoltOptions(mapped)
 	o.NoSync = true
 	return o
 }
@@ -125,7 +125,7 @@ func readAll(path string) error {
 		return err
 	}
 	defer db.Close()
-	first, last, err := db.Bounds()
+	first, last, err := db.IndexRange()
 	for i := first; err == nil && first > 0 && i <= last; i++ {
 		err = db.GetLog(i, new(raft.Log))
 	}

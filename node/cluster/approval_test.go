@@ -155,7 +155,7 @@ func TestApprovalIsRevalidatedAfterConflictingWrite(t *testing.T) {
 			first := submitInBackground(t, leader, earlier(r, leader))
 			time.Sleep(batchWait + time.Millisecond) // long enough for the write to be proposed
 			synctest.Wait()
-			if _, _, err := leader.st.Check(r.approval(), registry.MillisOf(time.Now())); err != nil {
+			if _, _, err := leader.st.ValidateAndBuildProposal(r.approval(), registry.MillisOf(time.Now())); err != nil {
 				t.Fatalf("the first write is applied already: %v", err)
 			}
 

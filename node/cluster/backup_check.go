@@ -83,7 +83,7 @@ func IsBehindItsBackups(dir, timeline string) bool {
 // hold at its next start. The result is only a prediction, because the function opens neither the Raft log nor the state. dir is
 // Config.Dir, and backupNames are the backup files that the node has no record of.
 func CheckNoNewerBackups(dir, nodeName string, backupNames []string, uptime *lastbackup.UptimeHistory) error {
-	last := uptime.Last()
+	last := uptime.LastPeriod()
 	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == nodeName && f.Last > last.Position }
 	if IsBehindItsBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(backupNames, uptime), isLater) {
 		return errWillBeBehind
@@ -170,7 +170,7 @@ func (c *Cluster) compareAtStart() {
 		return // a new timeline is about to begin
 	}
 
-	c.cfg.Runs.Update(timeline.ID, b.logEnd)
+	c.cfg.Runs.ExtendCurrentPeriod(timeline.ID, b.logEnd)
 	files := backups.FilesForRollbackCheck(c.listBackups(), c.cfg.Runs)
 	if b.wasSole {
 		c.compare(timeline, files, errSoleVoterBehind)
@@ -191,10 +191,10 @@ func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 
 	timeline, err := c.BackupTimeline()
 	if err != nil || c.cfg.Replica {
-		c.cfg.Runs.Update("", c.raft.LastIndex())
+		c.cfg.Runs.ExtendCurrentPeriod("", c.raft.LastIndex())
 		return
 	}
-	c.cfg.Runs.Update(timeline.ID, c.raft.LastIndex())
+	c.cfg.Runs.ExtendCurrentPeriod(timeline.ID, c.raft.LastIndex())
 	if startup.IsSoleVoter(c.raft.Members(), c.cfg.Name) {
 		c.compare(timeline, backups.FilesForRollbackCheck(backupNames, c.cfg.Runs), errSoleVoterBehind)
 	}

@@ -82,7 +82,7 @@ func (f *backedUpFleet) mustBeHeld(names ...string) {
 
 	for _, name := range names {
 		n := f.server(name).node()
-		if n == nil || n.leader() != "" || !strings.Contains(fmt.Sprint(n.Ready()), "dcann restore") {
+		if n == nil || n.leader() != "" || !strings.Contains(fmt.Sprint(n.CheckReady()), "dcann restore") {
 			f.t.Fatalf("%s: want a node without a leader that advises a restore", f.server(name).describe())
 		}
 	}

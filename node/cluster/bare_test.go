@@ -16,7 +16,7 @@ import (
 // bareRaft starts hashicorp/raft with a node's log store and settings, but with a no-op state machine.
 func bareRaft(b *testing.B) *raft.Raft {
 	b.Helper()
-	db, err := boltlog.Open(filepath.Join(b.TempDir(), raftlog.FileName), boltlog.Options(2*defaults.LogBytes))
+	db, err := boltlog.Open(filepath.Join(b.TempDir(), raftlog.FileName), boltlog.NewBoltOptions(2*defaults.LogBytes))
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -63,14 +63,14 @@ func TestLaggingNodeIsUnhealthyUntilItCatchesUp(t *testing.T) {
 		f.writeFor(15*time.Second, func() {})
 
 		f.writeFor(20*time.Second, func() {
-			if err := lagging.Ready(); err == nil || leader.statusOf("n3").Healthy {
+			if err := lagging.CheckReady(); err == nil || leader.statusOf("n3").Healthy {
 				t.Fatalf("got the readiness %v and the status %+v, want neither ready nor healthy", err, leader.statusOf("n3"))
 			}
 		})
 
 		slow.Store(false)
 		testkit.Eventually(t, "the node is healthy", func() bool { return leader.statusOf("n3").Healthy })
-		if err := lagging.Ready(); err != nil {
+		if err := lagging.CheckReady(); err != nil {
 			t.Errorf("the healthy node is not ready: %v", err)
 		}
 	})
@@ -93,15 +93,15 @@ func TestJoinWaitsUntilNewNodeIsReady(t *testing.T) {
 				go func() { joined <- leader.AddMember(ctx, peerrpc.Peer{Name: s.name, Address: s.address}, replica) }()
 				f.writeFor(25*time.Second, func() {})
 				if len(joined) > 0 {
-					t.Fatalf("Join has returned %v, with the node's readiness %v", <-joined, s.node().Ready())
+					t.Fatalf("Join has returned %v, with the node's readiness %v", <-joined, s.node().CheckReady())
 				}
 				if votes := leader.statusOf("n2").Voter; votes == replica {
 					t.Errorf("the node has stored the log, and votes: %t", votes)
 				}
 
 				slow.Store(false)
-				if err := <-joined; err != nil || s.node().Ready() != nil {
-					t.Errorf("Join has returned %v, with the node's readiness %v", err, s.node().Ready())
+				if err := <-joined; err != nil || s.node().CheckReady() != nil {
+					t.Errorf("Join has returned %v, with the node's readiness %v", err, s.node().CheckReady())
 				}
 			})
 		})

@@ -63,7 +63,7 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 		t.Errorf("with a suspect clock, registry time went from %d to %d and the log from %d to %d, want no change",
 			last, n.st.LastEntryTime(), index, n.raft.LastIndex())
 	}
-	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
+	if err := n.CheckReady(); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 		t.Errorf("ready: got %v, want what to do about the clock", err)
 	}
 }
@@ -90,7 +90,7 @@ func TestSingleNodeRejectsWritesAfterClockJump(t *testing.T) {
 
 			machine.ahead.Store(0)
 			testkit.Eventually(t, "it continues by itself with a clock that is right again", func() bool {
-				return n.canWrite(t, 0) && n.Ready() == nil
+				return n.canWrite(t, 0) && n.CheckReady() == nil
 			})
 		})
 	}
@@ -238,8 +238,8 @@ func TestConfigHookCanOverrideClockWarning(t *testing.T) {
 		})
 
 		machine.ahead.Store(int64(10 * year))
-		if !n.canWrite(t, 10*year) || n.Ready() != nil {
-			t.Errorf("clock 10 years ahead: the node refuses writes or is not ready (%v)", n.Ready())
+		if !n.canWrite(t, 10*year) || n.CheckReady() != nil {
+			t.Errorf("clock 10 years ahead: the node refuses writes or is not ready (%v)", n.CheckReady())
 		}
 
 		machine.ahead.Store(0)
@@ -279,7 +279,7 @@ func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 				t.Errorf("a write through %s: got %v, want none, since all clocks were set", s.name, err)
 			}
 			testkit.Eventually(t, s.name+" is not ready", func() bool {
-				err := s.node().Ready()
+				err := s.node().CheckReady()
 				return err != nil && strings.Contains(err.Error(), "confirm-clock")
 			})
 			if s.node().st.LastEntryTime() > before.Add(day/2) {
@@ -320,10 +320,10 @@ func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 		}
 		testkit.Eventually(t, "n1 is not ready, and the leader tells why", func() bool {
 			o, err := f.leader("n1").Overview(t.Context())
-			return err == nil && n1.Ready() != nil && strings.Contains(o.Nodes[0].ClockDoubt, "it was set forward, by 1m0s")
+			return err == nil && n1.CheckReady() != nil && strings.Contains(o.Nodes[0].ClockDoubt, "it was set forward, by 1m0s")
 		})
 		clocks["n1"].ahead.Store(0)
-		testkit.Eventually(t, "n1 is ready again", func() bool { return n1.Ready() == nil })
+		testkit.Eventually(t, "n1 is ready again", func() bool { return n1.CheckReady() == nil })
 	})
 }
 
@@ -340,7 +340,7 @@ func TestClockMayBeCorrectedAfterVMIsPaused(t *testing.T) {
 		clocks["n1"].asleep.Store(-int64(time.Minute)) // both the wall clock and the uptime fall behind
 		testkit.Eventually(t, "n1 knows that it is wrong", func() bool { return !offset() })
 		clocks["n1"].ahead.Store(int64(time.Minute))
-		testkit.Eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.Ready() == nil })
+		testkit.Eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.CheckReady() == nil })
 	})
 }
 
@@ -369,8 +369,8 @@ func TestNodeWarnsIfClockIsBehindRegistryTime(t *testing.T) {
 
 		confirm()
 		testkit.Eventually(t, "the node writes by the right clock", func() bool { return n.canWrite(t, 0) })
-		if n.RegistryTimeAheadBy() == 0 || n.Ready() != nil {
-			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.RegistryTimeAheadBy(), n.Ready())
+		if n.RegistryTimeAheadBy() == 0 || n.CheckReady() != nil {
+			t.Errorf("registry time is %s ahead, ready: got %v, want an hour, and ready", n.RegistryTimeAheadBy(), n.CheckReady())
 		}
 		testkit.Eventually(t, "the node says that registry time is ahead", func() bool {
 			return operator.count(" ahead of the clock") == 1
@@ -379,8 +379,8 @@ func TestNodeWarnsIfClockIsBehindRegistryTime(t *testing.T) {
 		// An hour passes.
 		machine.asleep.Store(int64(time.Hour))
 		testkit.Eventually(t, "the node says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
-		if n.RegistryTimeAheadBy() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
-			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.RegistryTimeAheadBy(), n.Ready())
+		if n.RegistryTimeAheadBy() != 0 || n.CheckReady() != nil || !n.canWrite(t, time.Hour) {
+			t.Errorf("after the clock caught up: %v ahead, Ready = %v, want 0, nil and a successful write", n.RegistryTimeAheadBy(), n.CheckReady())
 		}
 		// Expect two matches: the warning, and the "not ahead" message.
 		if times := operator.count(" ahead of the clock"); times != 2 {
@@ -409,7 +409,7 @@ func TestWritesContinueAfterEachVMIsPaused(t *testing.T) {
 			m := machines[s.name]
 			m.ahead.Store(int64(30 * time.Second))   // correct the wall clock after the pause
 			m.asleep.Store(-int64(30 * time.Second)) // the uptime does not include the pause
-			testkit.Eventually(t, s.name+" continues", func() bool { return s.node().Ready() == nil })
+			testkit.Eventually(t, s.name+" continues", func() bool { return s.node().CheckReady() == nil })
 		}
 		_, op := newPassport()
 		f.write("n1", op)

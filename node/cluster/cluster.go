@@ -120,22 +120,24 @@ func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint3
 	return c.writes.submit(ctx, c.writes.clusterVersionSubmission(clusterVersion))
 }
 
-// ReadIndex is the barrier for a linearizable read. It returns nil once the state includes everything that any node acknowledged
+// AwaitAcknowledgedWrites is the barrier for a linearizable read. It returns nil once the state includes everything that any node acknowledged
 // before the call. It works on every node: a follower queries the leader. If ReadIndex fails, the error's kind is Unavailable.
-func (c *Cluster) ReadIndex(ctx context.Context) error {
+func (c *Cluster) AwaitAcknowledgedWrites(ctx context.Context) error {
 	return c.withNetworkCause(c.reads.ReadIndex(ctx))
 }
 
-// WaitIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. If WaitIndex
+// AwaitAppliedIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. If WaitIndex
 // fails, the error's kind is Unavailable.
-func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
+func (c *Cluster) AwaitAppliedIndex(ctx context.Context, index uint64) error {
 	return c.withNetworkCause(c.reads.WaitIndex(ctx, index))
 }
 
-// CheckBoundedRead checks whether this node may serve a read with bounded staleness. It returns nil if the state includes
+// CheckStalenessWithinLimit checks whether this node may serve a read with bounded staleness. It returns nil if the state includes
 // everything that was acknowledged at least MaxContactAge ago. Otherwise it returns an error of kind Unavailable. Once a sole
 // voter has been elected, it passes the check even when it cannot write. A full disk therefore does not stop its reads.
-func (c *Cluster) CheckBoundedRead() error { return c.withNetworkCause(c.freshness.checkBounded()) }
+func (c *Cluster) CheckStalenessWithinLimit() error {
+	return c.withNetworkCause(c.freshness.checkBounded())
+}
 
 // Staleness returns an upper bound on the age of this node's state: the state includes every write older than that age. The
 // second result is false until the node has been leader or has heard from one. The call takes about a hundred nanoseconds.
@@ -177,7 +179,7 @@ func (c *Cluster) IsKnownNode(name string) bool {
 // snapshot against the hash. That takes minutes on a large state, but reads and writes continue. CompareStates may be called on
 // any node. If it fails, the error's kind is Unavailable.
 func (c *Cluster) CompareStates(ctx context.Context, verifyAllRows bool) (wire.CheckReport, error) {
-	return c.comparer.Check(ctx, verifyAllRows)
+	return c.comparer.RequestComparison(ctx, verifyAllRows)
 }
 
 // ScrubErasedData runs the erasure scrub now, without waiting for Config.ScrubEvery. An erasure deletes a person's record from
@@ -244,7 +246,7 @@ func (c *Cluster) WitnessObjections() []logsigner.Objection {
 // WitnessFailure returns the error of the last cosigning request to the named witness, or nil. Only the leader has this
 // information.
 func (c *Cluster) WitnessFailure(witnessName string) error {
-	return c.publisher.Cosigner.Failure(witnessName)
+	return c.publisher.Cosigner.LastWitnessError(witnessName)
 }
 
 // OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again.

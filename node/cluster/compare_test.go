@@ -289,7 +289,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 		})
 
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
-		if err := n.Ready(); cause.Of(err) != cause.FileDamaged || strings.Contains(err.Error(), "/") ||
+		if err := n.CheckReady(); cause.Of(err) != cause.FileDamaged || strings.Contains(err.Error(), "/") ||
 			!strings.Contains(errtext.TextWithDetails(err), ".sst") {
 			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}

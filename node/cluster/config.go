@@ -261,7 +261,7 @@ func (c Config) withDefaults() Config {
 	if c.OpenLog == nil {
 		c.OpenLog = func(path string) (raftlog.File, error) {
 			mappedBytes := 2 * c.LogBytes // large enough that Bolt rarely has to remap the file
-			return boltlog.Open(path, boltlog.Options(mappedBytes))
+			return boltlog.Open(path, boltlog.NewBoltOptions(mappedBytes))
 		}
 	}
 	if c.StartRaft == nil {

@@ -97,7 +97,7 @@ func TestLinearizableReadsShareOneLeadershipCheck(t *testing.T) {
 		f.net.cutOneWay("n3", "n1") // delays n3's replies
 		reads, ctx := 0, timeoutContext(t)
 		for ; reads < 50 || !w.check(func() bool { return w.asked["n3"] > 0 }); reads++ { // n2 may confirm before n3 is called
-			if err := n1.ReadIndex(ctx); err != nil {
+			if err := n1.AwaitAcknowledgedWrites(ctx); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -136,7 +136,7 @@ func TestReadIgnoresOutdatedLeadershipConfirmation(t *testing.T) {
 		}, func(f *fleet, n1 *node) {
 			f.net.cutOneWay("n3", "n1")
 			before := nets["n3"].answeredCalls()
-			if err := n1.ReadIndex(timeoutContext(t)); err != nil { // n2 confirms n1's leadership
+			if err := n1.AwaitAcknowledgedWrites(timeoutContext(t)); err != nil { // n2 confirms n1's leadership
 				t.Fatal(err)
 			}
 			testkit.Eventually(t, "n3 has answered", func() bool { return nets["n3"].answeredCalls() > before })
@@ -144,7 +144,7 @@ func TestReadIgnoresOutdatedLeadershipConfirmation(t *testing.T) {
 		mustNotReadStale(t, n1, p, guardOff, func(ctx context.Context) error {
 			reader.Store(n1)
 			answer := make(chan error, 1)
-			go func() { answer <- n1.ReadIndex(ctx) }()
+			go func() { answer <- n1.AwaitAcknowledgedWrites(ctx) }()
 			testkit.Eventually(t, "the read waits for n3", func() bool { return n1.pendingTermQueries()["n3"] > 0 })
 			f.net.reconnect("n3", "n1")
 			return <-answer

@@ -127,7 +127,7 @@ func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 		p := n.st.Log().CurrentPublication()
 		return p != nil && uint64(p.Size) > position
 	})
-	return ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, n.st.Log().CurrentPublication().Checkpoint))
+	return ws.trust.IsQuorum(logsigner.CosignedByWitness(ws.trust, n.st.Log().CurrentPublication().Checkpoint))
 }
 
 // Two of five witnesses must cosign, and only two work. That is enough, also after a change of leader.
@@ -142,7 +142,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 			f.createPassports(f.leader().cfg.Name, 3)
 
 			// Each signature line begins with a dash. Expect the log's signature and two cosignatures.
-			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(logsigner.Cosigners(ws.trust, p.Checkpoint)) {
+			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(logsigner.CosignedByWitness(ws.trust, p.Checkpoint)) {
 				t.Errorf("want a checkpoint with three signatures and a quorum, got:\n%s", p.Note)
 			}
 			f.server(f.leader().cfg.Name).halt()

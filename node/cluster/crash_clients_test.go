@@ -229,14 +229,14 @@ func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *
 	e.Call = sim.now()
 	var err error
 	if rng.IntN(2) == 0 {
-		err = target.ReadIndex(ctx)
+		err = target.AwaitAcknowledgedWrites(ctx)
 	} else {
 		e.Level = wire.Bounded
 		if len(indexes) > 0 && rng.IntN(2) == 0 {
 			e.MinIndex = indexes[rng.IntN(len(indexes))]
-			err = target.WaitIndex(ctx, e.MinIndex)
+			err = target.AwaitAppliedIndex(ctx, e.MinIndex)
 		}
-		err = errors.Join(err, target.CheckBoundedRead())
+		err = errors.Join(err, target.CheckStalenessWithinLimit())
 		e.Staleness, _ = target.Staleness()
 	}
 	if err != nil {

@@ -308,11 +308,11 @@ func (sim *simulation) checkHistories() {
 			continue
 		}
 		sim.counts.subjects.Add(1)
-		verdict := history.Check(&s.trace, 10*time.Second)
+		verdict := history.CheckConsistency(&s.trace, 10*time.Second)
 		if verdict.Undecided {
 			sim.counts.undecided.Add(1)
 		}
-		for _, v := range append(verdict.Violations, sim.ledger.Add(&s.trace)...) {
+		for _, v := range append(verdict.Violations, sim.ledger.AddAndCheck(&s.trace)...) {
 			sim.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, formatEvents(&s.trace))
 		}
 	}
@@ -341,7 +341,7 @@ func (sim *simulation) inspect(all []*subject) {
 		}
 
 		call := sim.now()
-		if !sim.within(recoveryTimeout, "a read index", func() error { return l.ReadIndex(context.Background()) }) {
+		if !sim.within(recoveryTimeout, "a read index", func() error { return l.AwaitAcknowledgedWrites(context.Background()) }) {
 			return
 		}
 

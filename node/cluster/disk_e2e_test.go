@@ -135,7 +135,7 @@ func TestNodeRecoversFromFullDiskWithoutRestart(t *testing.T) {
 			for range 3 {
 				freeSpace := fillDisk(t, disk, 256<<10)
 				acknowledged := n.writeUntilRefused(t)
-				if err := n.CheckBoundedRead(); err != nil {
+				if err := n.CheckStalenessWithinLimit(); err != nil {
 					t.Errorf("a full disk stopped reads: %v", err)
 				}
 				if err := n.Err(); err != nil {
@@ -166,8 +166,8 @@ func TestWritesAreRejectedBeforeDiskIsFull(t *testing.T) {
 		if e, ok := err.(*registry.Error); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 {
 			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
-		if s := n.Status(); n.data.Log.IsDiskFull() || s.FreeDiskBytes >= 128<<20 || n.Ready() != nil {
-			t.Errorf("status %+v, ready %v, want a node short of space that never found the disk full, and answers reads", s, n.Ready())
+		if s := n.Status(); n.data.Log.IsDiskFull() || s.FreeDiskBytes >= 128<<20 || n.CheckReady() != nil {
+			t.Errorf("status %+v, ready %v, want a node short of space that never found the disk full, and answers reads", s, n.CheckReady())
 		}
 		freeSpace()
 		n.mustRecover(t, acknowledged)
@@ -178,7 +178,7 @@ func TestWritesAreRejectedBeforeDiskIsFull(t *testing.T) {
 func TestTermIsSavedOnceDiskHasSpace(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		disk := smallDisk(t, "4m")
-		open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
+		open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.NewBoltOptions(1<<20)) }
 		log, err := raftlog.Open(filepath.Join(disk, raftlog.FileName), open, func(err error) { t.Error(err) })
 		if err != nil {
 			t.Fatal(err)

@@ -60,7 +60,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		})
 	case peerrpc.MethodMembership:
 		return peerrpc.ServeEncodedRequest(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.EmptyMessage, error) {
-			return peerrpc.EmptyMessage{}, c.changer.Handle(ctx, from, r)
+			return peerrpc.EmptyMessage{}, c.changer.HandleChangeRequest(ctx, from, r)
 		})
 
 	// Snapshots.

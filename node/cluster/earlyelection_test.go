@@ -253,7 +253,7 @@ func TestEarlyElectionDoesNotCauseStaleReads(t *testing.T) {
 		time.AfterFunc(time.Duration(f.random.Int64N(int64(time.Second))), f.net.clearFaults)
 		for !f.old.hasPassport(p) {
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-			err := f.old.ReadIndex(ctx)
+			err := f.old.AwaitAcknowledgedWrites(ctx)
 			cancel()
 			if err == nil && !f.old.hasPassport(p) {
 				t.Fatal("a linearizable read misses an acknowledged write")
@@ -282,7 +282,7 @@ func TestUnhealthyNodeDoesNotCampaignInEarlyElection(t *testing.T) {
 		unhealthy, healthy := f.server(f.others[0]).node(), f.server(f.others[1]).node()
 		h, _ := hosts.Load(unhealthy.cfg.Dir)
 		h.(*host).fault.Store(diskLow)
-		testkit.Eventually(t, "the fault is known", func() bool { return unhealthy.health.Assess().AllFaults().OverallFitness() == wire.Unable })
+		testkit.Eventually(t, "the fault is known", func() bool { return unhealthy.health.AssessHealth().AllFaults().OverallFitness() == wire.Unable })
 
 		aloneCanWin := f.random.IntN(3) == 0
 		if aloneCanWin {

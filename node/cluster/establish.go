@@ -84,7 +84,7 @@ func (l *leadership) establish() {
 // correct. With a wrong clock, this node proposes nothing, and handover.StepDownController looks for a healthier voter.
 func (l *leadership) awaitClockAgreement(term uint64) bool {
 	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
-		if l.clocks.Warning(health.CheckAsLeader) != nil { // this node has itself noticed a clock fault, such as a step
+		if l.clocks.CheckWallClock(health.CheckAsLeader) != nil { // this node has itself noticed a clock fault, such as a step
 			return false
 		}
 

@@ -33,10 +33,10 @@ func TestNodeStopsIfEntryCannotBeApplied(t *testing.T) {
 		if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("Submit on the stopped node: got %v, want Unavailable", err)
 		}
-		if err := n.CheckBoundedRead(); registry.KindOf(err) != registry.Unavailable {
+		if err := n.CheckStalenessWithinLimit(); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("Bounded on the stopped node: got %v, want Unavailable", err)
 		}
-		if n.Ready() == nil {
+		if n.CheckReady() == nil {
 			t.Error("Ready on the stopped node: got nil, want an error")
 		}
 
@@ -68,7 +68,7 @@ func TestNodeExitsWhenRaftLogHangs(t *testing.T) {
 			release := n.blockAppends(t)
 			submitLater(t, n)
 			if alone {
-				testkit.Eventually(t, "the node is not ready", func() bool { return n.Ready() != nil })
+				testkit.Eventually(t, "the node is not ready", func() bool { return n.CheckReady() != nil })
 				if n.Err() != nil {
 					t.Error("the only voter gave up, though nobody else could lead")
 				}

@@ -174,7 +174,7 @@ func (s *server) describe() string {
 		return fmt.Sprintf("%s: up %t, ended by %v, waits for %q", s.name, up, last, waiting)
 	}
 	return fmt.Sprintf("%s: %v in term %d, leader %q, applied %d, last %d, takes part %t, members %v, ready %v",
-		s.name, n.raft.State(), n.raft.CurrentTerm(), n.leader(), n.AppliedIndex(), n.raft.LastIndex(), n.participation.HasStarted(), n.members().Servers, n.Ready())
+		s.name, n.raft.State(), n.raft.CurrentTerm(), n.leader(), n.AppliedIndex(), n.raft.LastIndex(), n.participation.HasStarted(), n.members().Servers, n.CheckReady())
 }
 
 // err returns why the last node exited or could not be opened; nil while one runs.

@@ -155,7 +155,7 @@ func (f *fleet) waitSettled() *node {
 				return false
 			}
 
-			stale := n.CheckBoundedRead() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout
+			stale := n.CheckStalenessWithinLimit() != nil && n.cfg.LeaseTimeout <= MaxLeaseTimeout
 			if stale || n.leader() != leader.cfg.Name {
 				return false
 			}

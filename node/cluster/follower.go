@@ -70,7 +70,7 @@ func (f *follower) run() {
 
 // tick is one round of the loop. It must not wait for other nodes, or countPause would mistake that wait for a process pause.
 func (f *follower) tick() {
-	now := f.clocks.Instant()
+	now := f.clocks.ReadBothClocks()
 	f.countPause(now)
 
 	f.self.RefreshSoleVoterStatus(f.leadership.hasLed.Load())

@@ -55,7 +55,7 @@ func TestNewNodeIgnoresFormerMembersAfterRecovery(t *testing.T) {
 
 		for range 3 { // hold several elections, each of which sends messages to n2
 			old := f.leader("n1", "n2") // the leader among the former members
-			_ = old.handover.TransferToBest(t.Context())
+			_ = old.handover.TransferToHealthiest(t.Context())
 			q, op := newPassport()
 			f.write("n1", op) // cannot commit without n2
 			if n2.err() != nil {

@@ -163,7 +163,7 @@ func TestNodeStopsWhenAppliedEntriesAreOverwritten(t *testing.T) {
 			_, op := newPassport()
 			_ = f.tryWrite("n2", op, time.Second)
 			n = n1.node()
-			return n != nil && n.leader() != "" && n.leader() != "n1" && n.ReadIndex(timeoutContext(t)) == nil
+			return n != nil && n.leader() != "" && n.leader() != "n1" && n.AwaitAcknowledgedWrites(timeoutContext(t)) == nil
 		})
 		if !n.hasPassport(p) || f.leader("n1").hasPassport(p) {
 			t.Error("precondition not met: n1 shows what the others do")
@@ -188,7 +188,7 @@ func TestRecoveredNodeIgnoresFormerMembers(t *testing.T) {
 		}
 
 		for range 5 { // hold several elections, each of which sends messages to n1
-			_ = f.leader("n1").handover.TransferToBest(t.Context())
+			_ = f.leader("n1").handover.TransferToHealthiest(t.Context())
 			_, op := newPassport()
 			f.write("n1", op)
 		}
@@ -349,7 +349,7 @@ func TestFormerMemberCannotRejoinWithOldData(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"n2", "n4"} {
-				err := m.Probe(t.Context(), membership.Request{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
+				err := m.CheckJoiningNode(t.Context(), membership.Request{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
 				if refused := errors.Is(err, registry.Invalid); refused != (hasRun && name == "n2") {
 					t.Errorf("probe of %s, has data %t: got %v, want Invalid only for n2 with data", name, hasRun, err)
 				}

@@ -194,7 +194,7 @@ func TestClientIsToldToRetryIfNobodyLeads(t *testing.T) {
 		defer cancel()
 		_, op := newPassport()
 		_, err := n3.Submit(ctx, op)
-		for what, err := range map[string]error{"write": err, "read": n3.ReadIndex(ctx)} {
+		for what, err := range map[string]error{"write": err, "read": n3.AwaitAcknowledgedWrites(ctx)} {
 			var e *registry.Error
 			if !errors.As(err, &e) || e.Kind != registry.Unavailable || e.RetryAfter <= 0 || ctx.Err() != nil {
 				t.Errorf("a %s without a leader: %v (%v), want Unavailable with RetryAfter, in good time", what, err, ctx.Err())
@@ -213,7 +213,7 @@ func TestAcknowledgedWriteIsVisibleOnEveryNode(t *testing.T) {
 		r := f.add("r1", true)
 		r.start()
 		f.leader().mustJoin(t, peerrpc.Peer{Name: "r1", Address: addressOf("r1")}, true)
-		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().CheckBoundedRead() == nil })
+		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().CheckStalenessWithinLimit() == nil })
 
 		f.net.delay("*", "*", 3*time.Millisecond)
 		for range 2 {
@@ -223,7 +223,7 @@ func TestAcknowledgedWriteIsVisibleOnEveryNode(t *testing.T) {
 				for _, reader := range f.servers {
 					var err error
 					testkit.Eventually(t, "a linearizable read", func() bool {
-						err = reader.node().ReadIndex(timeoutContext(t))
+						err = reader.node().AwaitAcknowledgedWrites(timeoutContext(t))
 						return err == nil
 					})
 					reader.node().mustHavePassports(t, p)
@@ -294,7 +294,7 @@ func TestRetriedUpdatesSurviveMessageLossAndRestarts(t *testing.T) {
 		for _, s := range f.servers {
 			s.crash(vfs.CrashCloneCfg{})
 			s.start()
-			testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().CheckBoundedRead() == nil })
+			testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().CheckStalenessWithinLimit() == nil })
 		}
 		writers.Wait()
 		f.net.clearFaults()

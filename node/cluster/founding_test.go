@@ -233,7 +233,7 @@ func TestDivergedReplicaExitsAfterClusterRestore(t *testing.T) {
 		data := f.backup()
 		before := f.waitSettled()
 		testkit.Eventually(t, "another leads", func() bool {
-			_ = before.handover.TransferToBest(t.Context())
+			_ = before.handover.TransferToHealthiest(t.Context())
 			return f.leader().cfg.Name != before.cfg.Name
 		})
 

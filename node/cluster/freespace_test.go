@@ -26,7 +26,7 @@ func TestWritesAreRejectedBelowMinFreeDiskSpace(t *testing.T) {
 		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 || n.CheckDiskSpace() == nil {
 			t.Errorf("got %v, want unavailable, with a time to come again", err)
 		}
-		if err := n.Ready(); err != nil {
+		if err := n.CheckReady(); err != nil {
 			t.Errorf("Ready below the reserve: got %v, want nil", err)
 		}
 	})

@@ -50,7 +50,7 @@ func (f *freshness) staleness() (age time.Duration, known bool) {
 	if asOf == nil {
 		return 0, false
 	}
-	return f.clocks.Instant().Since(*asOf), true
+	return f.clocks.ReadBothClocks().Since(*asOf), true
 }
 
 // checkBounded returns an error unless the state is at most MaxContactAge old.

@@ -53,7 +53,7 @@ func startDeposedLeaderWith(t *testing.T, change func(string, *Config), beforeEl
 	f.write("n1", op)
 	f.waitSettled()
 	n1.pauseFollow(t) // the freshness loop would consume the responses that a test holds back
-	if err := n1.ReadIndex(timeoutContext(t)); err != nil {
+	if err := n1.AwaitAcknowledgedWrites(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	testkit.Eventually(t, "n1 has no open question", func() bool { return len(n1.pendingTermQueries()) == 0 })
@@ -108,7 +108,7 @@ func mustNotReadStale(t *testing.T, n1 *node, p *passport, guardOff bool, read f
 func TestDeposedLeaderServesNoLinearizableRead(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		_, n1, p := startDeposedLeader(t, applyIf(guardOff, skipLeaderConfirmation), func(*fleet, *node) {})
-		mustNotReadStale(t, n1, p, guardOff, n1.ReadIndex)
+		mustNotReadStale(t, n1, p, guardOff, n1.AwaitAcknowledgedWrites)
 	})
 }
 
@@ -125,7 +125,7 @@ func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 		})
 		mustNotReadStale(t, n1, p, guardOff, func(ctx context.Context) error {
 			answer := make(chan error, 1)
-			go func() { answer <- n1.ReadIndex(ctx) }()
+			go func() { answer <- n1.AwaitAcknowledgedWrites(ctx) }()
 			synctest.Wait() // wait until the read is blocked on its leadership confirmation
 			f.net.releaseAnswers("n2", "n1")
 			f.net.releaseAnswers("n3", "n1")

@@ -30,7 +30,7 @@ func TestLeaderSurvivesFailedLeadershipTransfers(t *testing.T) {
 		lost.Store(true)
 		began := time.Now()
 		testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
-			_ = leader.handover.TransferToBest(t.Context())
+			_ = leader.handover.TransferToHealthiest(t.Context())
 			return time.Since(began) > 2*leader.cfg.TransferStall
 		})
 		if err := leader.Err(); err != nil {

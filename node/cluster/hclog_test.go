@@ -95,7 +95,7 @@ func TestRaftMessagesFollowJSONLogFormat(t *testing.T) {
 	l.Warn("clearing log suffix", "from", uint64(3), "to", uint64(5))
 	l.Warn("rejecting vote request since we have a leader", "from", raft.ServerAddress("b:7500"))
 
-	if err := jsonlog.Check(out.String()); err != nil {
+	if err := jsonlog.ValidateLines(out.String()); err != nil {
 		t.Error(err)
 	}
 	if want := `"peer":"c:7500","member":"c"`; !strings.Contains(out.String(), want) {

@@ -16,7 +16,7 @@ import (
 func (f *faultyFleet) injectFaultUntilDetected(name string, fault *persistentFault) *node {
 	f.injectFault(name, fault)
 	n := f.server(name).node()
-	testkit.Eventually(f.t, name+" knows that it is unhealthy", func() bool { return n.health.Assess().Active.Has(fault.ability) })
+	testkit.Eventually(f.t, name+" knows that it is unhealthy", func() bool { return n.health.AssessHealth().Active.Affect(fault.ability) })
 	return n
 }
 
@@ -27,9 +27,9 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 		n1 := f.makeLeader("n1")
 		time.Sleep(n1.cfg.ReportWait) // lets the leader's last report request to n2 expire
 		n2 := f.injectFaultUntilDetected("n2", diskLow)
-		if w := n2.HealthWarnings(); n2.Ready() != nil || len(w) != 1 ||
+		if w := n2.HealthWarnings(); n2.CheckReady() != nil || len(w) != 1 ||
 			!strings.Contains(w[0].Error(), "unable to lead: this node's disk is nearly full") {
-			t.Errorf("Ready = %v with the warnings %q, want nil and one warning about the disk", n2.Ready(), w)
+			t.Errorf("Ready = %v with the warnings %q, want nil and one warning about the disk", n2.CheckReady(), w)
 		}
 		if err := n1.handover.TransferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
 			t.Errorf("unchecked transfer: got %v, want n2 to refuse", err)

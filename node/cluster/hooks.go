@@ -13,13 +13,13 @@ import (
 // snapshotReplyDelay is the time that Raft's transport gets to send the reply to an InstallSnapshot request.
 const snapshotReplyDelay = 100 * time.Millisecond
 
-// storageHooks implements raftlog.Node and fsm.Node, the callbacks from the Raft log and the state machine into the Cluster. Raft
+// storageHooks implements raftlog.OwnerNode and fsm.Node, the callbacks from the Raft log and the state machine into the Cluster. Raft
 // uses the log and the state machine during its startup, so the hooks must work before c.raft has started.
 type storageHooks struct{ c *Cluster }
 
 func (h storageHooks) DurableIndex() (uint64, error) { return h.c.data.State.DurableIndex() }
 
-// Committed implements raftlog.Node. Raft's commit index is usually ahead of the applied index, but is 0 right after a start.
+// Committed implements raftlog.OwnerNode. Raft's commit index is usually ahead of the applied index, but is 0 right after a start.
 func (h storageHooks) Committed() uint64 {
 	applied := h.c.machine.AppliedIndex()
 	if !h.c.raft.HasStarted() {
@@ -28,7 +28,7 @@ func (h storageHooks) Committed() uint64 {
 	return max(applied, h.c.raft.CommitIndex())
 }
 
-// HeldByState implements raftlog.Node. It returns the last index that the state holds, and whether Raft is running. The returned
+// HeldByState implements raftlog.OwnerNode. It returns the last index that the state holds, and whether Raft is running. The returned
 // index is at least Raft's applied index. That matters after a snapshot is installed, because the state machine reports its old
 // index until the node is reopened.
 func (h storageHooks) HeldByState() (index uint64, running bool) {

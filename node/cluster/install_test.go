@@ -297,12 +297,12 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 		releaseOther()
 		f.server(other.cfg.Name).halt()
 		testkit.Eventually(t, "the next leader has written an entry of its own", func() bool {
-			_, last, err := next.data.Log.Bounds()
+			_, last, err := next.data.Log.FirstAndLastIndex()
 			return err == nil && last > next.AppliedIndex()
 		})
 
 		f.cutLogs()
-		first, last, err := n1.data.Log.Bounds()
+		first, last, err := n1.data.Log.FirstAndLastIndex()
 		at, _ := n1.st.AppliedIndexAndTerm()
 		if sent, _ := next.st.AppliedIndexAndTerm(); err != nil || first != at+1 || last < first || sent != at {
 			t.Fatalf("precondition not met: n1 has a state up to %d and the entries %d..%d, the other's state ends at %d (%v)",

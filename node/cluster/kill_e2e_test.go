@@ -192,15 +192,15 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	p := proc.Start(t, cmd)
 
 	// Kill the child shortly after its first erasure, so that it is likely to be in an erasure scrub.
-	if err := p.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
+	if err := p.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("an erasure", func() bool { return strings.Contains(p.CapturedOutput(), "\ngone ") })); err != nil {
 		t.Fatal(err)
 	}
 	time.Sleep(rand.N(300 * time.Millisecond))
-	if code := p.Stop(os.Kill); code != -1 {
+	if code := p.SignalAndWait(os.Kill); code != -1 {
 		t.Fatal("the child ended by itself")
 	}
 
-	for line := range strings.Lines(p.Log()) {
+	for line := range strings.Lines(p.CapturedOutput()) {
 		f := strings.Fields(line)
 		if len(f) != 4 || !strings.HasSuffix(line, "\n") { // the kill may cut a line off
 			continue
@@ -226,7 +226,7 @@ func checkNoLogGapOnDisk(t *testing.T, dir string, acknowledged uint64) {
 		t.Fatal(err)
 	}
 
-	db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.Options(0))
+	db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.NewBoltOptions(0))
 	if err != nil {
 		t.Fatal(errors.Join(err, st.Close()))
 	}

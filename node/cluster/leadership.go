@@ -111,8 +111,8 @@ func (l *leadership) applyFailed(err error) error {
 func (l *leadership) checkedTime() (registry.Millis, error) {
 	// Read the clock first, and check it afterwards. In the opposite order, a step between the check and the read would go
 	// unnoticed, and misdate the entry.
-	now := l.clocks.Instant()
-	warning := l.clocks.Warning(health.CheckAsLeader)
+	now := l.clocks.ReadBothClocks()
+	warning := l.clocks.CheckWallClock(health.CheckAsLeader)
 	if warning == nil && !l.clocks.HasJumped(now) {
 		return registry.MillisOf(now.Wall), nil
 	}
@@ -133,13 +133,13 @@ func (l *leadership) watchClock() {
 			l.clockFault.Set(nil) // the next term starts with a new comparison
 		}
 		// Call Warning on a follower too, because it logs each new warning.
-		warning := l.clocks.Warning(isLeader)
+		warning := l.clocks.CheckWallClock(isLeader)
 		if l.Leading() == nil {
 			return
 		}
 
 		_, wrong := l.clocks.CompareWithMajority()
-		if wrong || warning != nil || l.clocks.HasJumped(l.clocks.Instant()) {
+		if wrong || warning != nil || l.clocks.HasJumped(l.clocks.ReadBothClocks()) {
 			l.stopProposing()
 		}
 	})
@@ -170,7 +170,7 @@ func (l *leadership) Explain(err error) error {
 		return cause.ClockSuspect.Attach(fault)
 	}
 	if startup.IsSoleVoter(l.raft.Members(), l.cfg.Name) { // no other node can take over, so the caller need not wait
-		if warning := l.clocks.Warning(health.CheckAsLeader); warning != nil {
+		if warning := l.clocks.CheckWallClock(health.CheckAsLeader); warning != nil {
 			return warning
 		}
 	}

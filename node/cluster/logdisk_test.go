@@ -19,7 +19,7 @@ import (
 // openQuickLog opens a Raft log without fsync, so that the real disk does not slow the tests. Each append sleeps for a
 // millisecond instead, which lets other goroutines interleave with it.
 func openQuickLog(path string) (raftlog.File, error) {
-	o := boltlog.Options(1 << 20)
+	o := boltlog.NewBoltOptions(1 << 20)
 	o.NoSync, o.NoGrowSync = true, true
 	f, err := boltlog.Open(path, o)
 	return quickFile{f}, err
@@ -89,7 +89,7 @@ func (f *diskFile) DeleteRange(first, last uint64) error {
 	return err
 }
 
-func (f *diskFile) FreeBytes() int64 {
+func (f *diskFile) ReclaimableBytes() int64 {
 	if f.disk.sparse.Swap(false) {
 		return 1 << 30
 	}

@@ -397,7 +397,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		})
 
 		leader := f.waitSettled()
-		err := leader.changer.Handle(timeoutContext(t), leader.cfg.Name, membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before})
+		err := leader.changer.HandleChangeRequest(timeoutContext(t), leader.cfg.Name, membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before})
 		if !errors.Is(err, peerrpc.ErrNoLeader) {
 			t.Errorf("request from before r joined: got %v, want ErrNoLeader", err)
 		}

@@ -57,7 +57,7 @@ func TestNodeExitsWhenItsFilesAreDeleted(t *testing.T) {
 				!strings.Contains(err.Error(), boltlog.ResetAdvice) {
 				t.Errorf("the node exited with %v, want Invalid with the missing path and the advice to wipe", err)
 			}
-			if c.Ready() == nil {
+			if c.CheckReady() == nil {
 				t.Error("Ready after the exit: got nil, want an error")
 			}
 		})

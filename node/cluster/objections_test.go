@@ -268,7 +268,7 @@ func TestRolledBackClusterDoesNotForkLog(t *testing.T) {
 		for size <= lostSize {
 			f.createPassports(f.leader().cfg.Name, 1)
 			f.mustSeal()
-			size, _ = f.waitSettled().st.Log().Head()
+			size, _ = f.waitSettled().st.Log().SizeAndRoot()
 		}
 
 		next := f.followers(f.leader())[0]

@@ -102,7 +102,7 @@ func (c *Cluster) WasDroppedByRecovery() bool { return c.others.WasDroppedByReco
 
 // describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.
 func (c *Cluster) describeOutages(names []string, minimum time.Duration) string {
-	var unreached errtext.List
+	var unreached errtext.ErrorList
 	for _, name := range names {
 		if lasted, err := c.others.OutageDuration(name); err != nil && lasted >= minimum {
 			unreached.Add(name, err)
@@ -116,7 +116,7 @@ func (c *Cluster) describeOutages(names []string, minimum time.Duration) string 
 }
 
 // describeUnreached formats a list of unreachable nodes with the causes. The text contains no host names or paths.
-func describeUnreached(nodes *errtext.List) string {
+func describeUnreached(nodes *errtext.ErrorList) string {
 	return "this node cannot reach " + nodes.String()
 }
 

@@ -39,13 +39,13 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		f.makeLeader("n1")
 		n3 := f.server("n3").node()
 
-		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks the errors of Ready,
-		// CheckBoundedRead and ReadIndex. Each error must contain the argument "want", and must not contain the argument
+		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks the errors of CheckReady,
+		// CheckStalenessWithinLimit and ReadIndex. Each error must contain the argument "want", and must not contain the argument
 		// "unwanted".
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)
-			for _, err := range []error{n3.Ready(), n3.CheckBoundedRead(), n3.ReadIndex(timeoutContext(t))} {
+			for _, err := range []error{n3.CheckReady(), n3.CheckStalenessWithinLimit(), n3.AwaitAcknowledgedWrites(timeoutContext(t))} {
 				text := fmt.Sprint(err)
 				if !errors.Is(err, registry.Unavailable) || !strings.Contains(text, want) || strings.Contains(text, unwanted) {
 					t.Errorf("got %q, want %q without %q", text, want, unwanted)
@@ -66,7 +66,7 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		local.Set(nil)
 		cutOff.Store(false)
 		testkit.Eventually(t, "n3 is ready, without warnings", func() bool {
-			return n3.Ready() == nil && n3.UnreachablePeersWarning() == "" && n3.HealthWarnings() == nil
+			return n3.CheckReady() == nil && n3.UnreachablePeersWarning() == "" && n3.HealthWarnings() == nil
 		})
 	})
 }

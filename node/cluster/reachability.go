@@ -57,7 +57,7 @@ func (c *Cluster) logMember(member raft.Server, logged string) string {
 		return ""
 	}
 
-	var unreached errtext.List
+	var unreached errtext.ErrorList
 	unreached.Add(name, err)
 	what := describeUnreached(&unreached)
 	if what != logged {

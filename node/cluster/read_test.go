@@ -24,7 +24,7 @@ func TestLinearizableReadSeesAcknowledgedWrites(t *testing.T) {
 						t.Error(err)
 						return
 					}
-					if err := n.ReadIndex(t.Context()); err != nil {
+					if err := n.AwaitAcknowledgedWrites(t.Context()); err != nil {
 						t.Error(err)
 					}
 					n.mustHavePassports(t, p)
@@ -61,12 +61,12 @@ func TestWaitIndexReturnsOnceIndexIsApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		at := n.AppliedIndex()
-		if err := n.WaitIndex(t.Context(), at); err != nil {
+		if err := n.AwaitAppliedIndex(t.Context(), at); err != nil {
 			t.Errorf("WaitIndex for the applied index: got %v, want nil", err)
 		}
 
 		done := make(chan error, 1)
-		go func() { done <- n.WaitIndex(t.Context(), at+1) }()
+		go func() { done <- n.AwaitAppliedIndex(t.Context(), at+1) }()
 		_, op := newPassport()
 		n.mustSubmit(t, op)
 		if err := <-done; err != nil {
@@ -75,7 +75,7 @@ func TestWaitIndexReturnsOnceIndexIsApplied(t *testing.T) {
 
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := n.WaitIndex(ctx, at+1000); registry.KindOf(err) != registry.Unavailable {
+		if err := n.AwaitAppliedIndex(ctx, at+1000); registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("cancelled WaitIndex: got %v, want Unavailable", err)
 		}
 	})
@@ -101,7 +101,7 @@ func TestWaitIndexFailsWhenClusterCloses(t *testing.T) {
 		done := make(chan error, 1)
 		waits := make(chan struct{})
 		ctx := watchedContext{t.Context(), sync.OnceFunc(func() { close(waits) })}
-		go func() { done <- n.WaitIndex(ctx, n.AppliedIndex()+1000) }()
+		go func() { done <- n.AwaitAppliedIndex(ctx, n.AppliedIndex()+1000) }()
 		<-waits
 		if err := n.Cluster.Close(); err != nil {
 			t.Fatal(err)
@@ -122,7 +122,7 @@ func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
 		for past := (*lifecycle.LeaderTerm)(nil); past == nil || n.leadership.current.Load() != past; {
 			past = &lifecycle.LeaderTerm{Term: n.raft.CurrentTerm() - 1}
 			n.leadership.current.Store(past)
-			read = n.ReadIndex(t.Context())
+			read = n.AwaitAcknowledgedWrites(t.Context())
 			_, op := newPassport()
 			_, write = n.Submit(t.Context(), op)
 		}
@@ -133,7 +133,7 @@ func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
 		if registry.KindOf(write) != registry.Unavailable {
 			t.Errorf("Submit in a term without an entry of its own: got %v, want Unavailable", write)
 		}
-		if err := n.CheckBoundedRead(); err != nil {
+		if err := n.CheckStalenessWithinLimit(); err != nil {
 			t.Errorf("Bounded on the sole voter: got %v, want nil", err)
 		}
 	})

@@ -37,7 +37,7 @@ func startUnreachableLeader(t *testing.T, canTransfer bool, change func(name str
 	n1 := f.server("n1").node()
 	cutOff.Store(true)
 	testkit.Eventually(t, "n1 knows nothing of the others", func() bool {
-		_, known := n1.clocks.OffsetFromMajority(n1.clocks.Instant())
+		_, known := n1.clocks.OffsetFromMajority(n1.clocks.ReadBothClocks())
 		return !known
 	})
 	testkit.Eventually(t, "n1 leads", func() bool {

@@ -98,7 +98,7 @@ func TestStaleVoterListCannotReinstateRemovedNode(t *testing.T) {
 		f.net.holdRaft("n1", "n4")
 		n1.mustRemove(t, "n3")
 
-		n1.others.PollKnown(t.Context(), n1.duplicates.SendHello)
+		n1.others.PollKnownPeers(t.Context(), n1.duplicates.SendHello)
 		if n1.others.IsPresumedMember("n3") {
 			t.Error("n1 trusts the removed n3")
 		}

@@ -51,7 +51,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 
 				_, backupErr := n3.node().Backup(timeoutContext(t), false)
 				for what, err := range map[string]error{
-					"ready":    n3.node().Ready(),
+					"ready":    n3.node().CheckReady(),
 					"backup":   backupErr,
 					"transfer": n3.node().TransferLeadership(timeoutContext(t), ""),
 				} {
@@ -74,7 +74,7 @@ func TestRemovedNodeReportsItsRemoval(t *testing.T) {
 			leader.mustJoin(t, peerrpc.Peer{Name: "n3", Address: addressOf("n3")}, false)
 			testkit.Eventually(t, "n3 is ready", func() bool {
 				n := n3.node()
-				return n != nil && n.Ready() == nil
+				return n != nil && n.CheckReady() == nil
 			})
 
 			mu.Lock()

@@ -47,7 +47,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	ctx, cancel := context.WithTimeout(ctx, f.cfg.ElectionTimeout)
 	defer cancel()
 
-	sent := f.clocks.Instant()
+	sent := f.clocks.ReadBothClocks()
 	var reply reportReply
 	err := f.others.Call(ctx, leader, peerrpc.MethodFollowerReport, f.ownReport(), &reply)
 
@@ -82,7 +82,7 @@ func (f *follower) ownReport() report.Report {
 	// Read the applied index before assessing health, because some checks depend on the state. When the leader promotes a
 	// nonvoter, it assumes that the checks ran at or after the reported index (membership.VoterEligibility).
 	applied := f.machine.AppliedIndex()
-	assessment := f.health.Assess()
+	assessment := f.health.AssessHealth()
 	faults := assessment.AllFaults()
 
 	return report.Report{
@@ -144,7 +144,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	// clocks of a majority. These reports carry those clock readings.
 	f.health.Contacts.RecordIncomingCall(from)
 	f.retention.RecordIndexNeededByPeer(from, r.KeepFrom)
-	now := f.clocks.Instant()
+	now := f.clocks.ReadBothClocks()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.ReceivedReport{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
 		ClockAhead: clockAhead, Skew: now.WallClockOffset()})

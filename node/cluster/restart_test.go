@@ -309,7 +309,7 @@ func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 				if err := os.Remove(log.Path()); err != nil {
 					t.Fatal(err)
 				}
-				fresh, err := boltlog.Open(log.Path(), boltlog.Options(0))
+				fresh, err := boltlog.Open(log.Path(), boltlog.NewBoltOptions(0))
 				if err == nil {
 					err = fresh.Close()
 				}
@@ -340,7 +340,7 @@ func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			log, err := boltlog.Open(n.data.Log.Path(), boltlog.Options(0))
+			log, err := boltlog.Open(n.data.Log.Path(), boltlog.NewBoltOptions(0))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -392,7 +392,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.Options(0))
+		db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.NewBoltOptions(0))
 		if err != nil {
 			t.Fatal(err)
 		}

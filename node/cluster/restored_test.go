@@ -202,7 +202,7 @@ func electionsAfterRestore(t *testing.T, backup []byte) int {
 	slices.Sort(leaders)
 	count := len(slices.Compact(leaders))
 
-	if n := f.server(far).node(); n == nil || n.Ready() != nil {
+	if n := f.server(far).node(); n == nil || n.CheckReady() != nil {
 		t.Errorf("after %d elections, want the far voter ready: %s", count, f.server(far).describe())
 	}
 	return count

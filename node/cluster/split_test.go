@@ -18,7 +18,7 @@ func TestSplitBrainIsReportedOnBothSides(t *testing.T) {
 		for _, name := range []string{"n1", "n2", "n3"} {
 			testkit.Eventually(t, name+" reports the split, and stays ready", func() bool {
 				n := f.server(name).node()
-				return n != nil && n.Ready() == nil && strings.Contains(n.SplitBrainWarning(), "n1 was recovered without")
+				return n != nil && n.CheckReady() == nil && strings.Contains(n.SplitBrainWarning(), "n1 was recovered without")
 			})
 		}
 
@@ -84,7 +84,7 @@ func TestRemovedNodeCannotTriggerSplitBrainWarning(t *testing.T) {
 			return peerrpc.EncodeReply(startup.HelloReply{LeftBehind: true}, nil)
 		})
 
-		answer := n1.others.Hello(t.Context(), peerrpc.Peer{Name: "n3"}, true)
+		answer := n1.others.SendHello(t.Context(), peerrpc.Peer{Name: "n3"}, true)
 		if !answer.Hello.LeftBehind || answer.Err == nil {
 			t.Errorf("got %+v, want the claim, and an error for the missing status", answer)
 		}

@@ -73,7 +73,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	return c
 }
 
-// Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running. CheckBoundedRead then
+// Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running. CheckStalenessWithinLimit then
 // reports when the node can serve bounded reads.
 //
 // If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. If cfg.Net is set, Open waits
@@ -282,7 +282,7 @@ func (c *Cluster) shutdown() error {
 	// Hand leadership over, so that the others need not wait for an election timeout.
 	hasOtherVoters := !c.others.Alone() && !c.self.IsSoleVoter()
 	if c.raft.IsLeader() && hasOtherVoters && c.life.Err() == nil {
-		_ = c.handover.TransferToBest(c.life.Context())
+		_ = c.handover.TransferToHealthiest(c.life.Context())
 	}
 
 	// Raft's shutdown waits for snapshot transfers, so close the transport before waiting for the shutdown.

@@ -114,9 +114,9 @@ func (c *Cluster) Status() Status {
 		Commands: proposer.commands.Load(),
 		Queued:   len(proposer.queue),
 
-		HealthFaults:           c.health.Assess().AllFaults(),
+		HealthFaults:           c.health.AssessHealth().AllFaults(),
 		LeaderChanges:          c.follower.leaderChanges.Load(),
-		UnhealthyStepDowns:     c.stepDown.Count(),
+		UnhealthyStepDowns:     c.stepDown.StepDownCount(),
 		UnwitnessedCheckpoints: c.publisher.Cosigner.UnwitnessedCheckpointCount(),
 		Forwarded:              c.writes.forwarded.Load(),
 		ForwardErrors:          c.writes.forwardErrors.Load(),
@@ -127,7 +127,7 @@ func (c *Cluster) Status() Status {
 
 	s.Staleness, s.StalenessKnown = c.Staleness()
 	if s.Role == "leader" {
-		s.ClockOffset, s.ClockKnown = c.clocks.OffsetFromMajority(c.clocks.Instant())
+		s.ClockOffset, s.ClockKnown = c.clocks.OffsetFromMajority(c.clocks.ReadBothClocks())
 	}
 	for _, m := range c.raft.Members().Servers {
 		s.Members = append(s.Members, Member{Name: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
@@ -147,7 +147,7 @@ func roleName(s raft.RaftState) string {
 
 // HealthWarnings returns an error for each health fault of this node. It never waits.
 func (c *Cluster) HealthWarnings() (all []error) {
-	assessment := c.health.Assess()
+	assessment := c.health.AssessHealth()
 	for _, fault := range assessment.AllFaults() {
 		all = append(all, assessment.PublicWarning(fault))
 	}
@@ -155,7 +155,7 @@ func (c *Cluster) HealthWarnings() (all []error) {
 }
 
 // PublicationWarning returns why the registry's log is not being published, or nil. Most causes are visible only on the leader.
-func (c *Cluster) PublicationWarning() error { return c.publisher.Warning() }
+func (c *Cluster) PublicationWarning() error { return c.publisher.ReasonNotPublishing() }
 
 // ErasureScrubWarning says why erased data cannot be removed from the files, or returns "".
 func (c *Cluster) ErasureScrubWarning() string {
@@ -168,8 +168,8 @@ func (c *Cluster) ErasureScrubWarning() string {
 // Role returns Status.Role, without the cost of Status.
 func (c *Cluster) Role() string { return roleName(c.raft.State()) }
 
-// Ready joins the errors of NotReadyReasons into one. It returns nil if the node is ready.
-func (c *Cluster) Ready() error { return readiness.JoinProblems(c.NotReadyReasons()) }
+// CheckReady joins the errors of NotReadyReasons into one. It returns nil if the node is ready.
+func (c *Cluster) CheckReady() error { return readiness.JoinProblems(c.NotReadyReasons()) }
 
 // NotReadyReasons returns nil if this node is ready for requests. Ready means that the node can serve bounded reads, and that no
 // write to its Raft log hangs. If the node is not ready, the result has the main reason first, followed by the node's other
@@ -187,7 +187,7 @@ func (c *Cluster) NotReadyReasons() []error {
 
 	// err is the main reason why the node is not ready. The variable "named" holds the ability that err is about. The loop below
 	// skips that ability's fault, to avoid reporting it twice.
-	named, err := wire.AbilityClock, c.clocks.Warning(health.CheckAsAnyRole)
+	named, err := wire.AbilityClock, c.clocks.CheckWallClock(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()
 	}
@@ -198,8 +198,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return nil
 	}
 
-	assessment := c.health.Assess()
-	if !assessment.Active.Has(wire.AbilityNetwork) { // an active network fault already names the cause
+	assessment := c.health.AssessHealth()
+	if !assessment.Active.Affect(wire.AbilityNetwork) { // an active network fault already names the cause
 		err = c.withNetworkCause(err)
 	}
 	reasons := []error{err}

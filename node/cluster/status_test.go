@@ -37,10 +37,10 @@ func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		ago := func(d time.Duration) health.ClockReading { return c.clocks.Instant().Minus(d) }
+		ago := func(d time.Duration) health.ClockReading { return c.clocks.ReadBothClocks().Minus(d) }
 		expectReady := func(ready bool, when string) {
 			t.Helper()
-			if err := c.Ready(); (err == nil) != ready {
+			if err := c.CheckReady(); (err == nil) != ready {
 				t.Errorf("%s: got %v, want ready to be %t", when, err, ready)
 			}
 		}

@@ -79,9 +79,9 @@ func TestLeaderStepsDownWhenNetworkDropsLargeRPCs(t *testing.T) {
 				return s.node() != first && s.node().leadership.Leading() != nil
 			})
 		})
-		if took := time.Since(began); took > writesAfterStall || !first.health.Assess().Active.Has(wire.AbilityNetwork) {
+		if took := time.Since(began); took > writesAfterStall || !first.health.AssessHealth().Active.Affect(wire.AbilityNetwork) {
 			t.Errorf("another node leads after %s, and the first has the faults %v; want at most %s, and a fault of the network",
-				took, first.health.Assess().Active, writesAfterStall)
+				took, first.health.AssessHealth().Active, writesAfterStall)
 		}
 	})
 }
@@ -348,9 +348,9 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	}
 	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterStall, func() bool {
 		n := run.server(name).node()
-		// A node that restarted and cannot reach a majority is still waiting to participate. It reports that through Ready, not
+		// A node that restarted and cannot reach a majority is still waiting to participate. It reports that through CheckReady, not
 		// as a fault.
-		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.Assess().Active.Has(fault.ability) {
+		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.AssessHealth().Active.Affect(fault.ability) {
 			return false
 		}
 		return slices.ContainsFunc(run.leader().LocalOverview().Nodes, func(s wire.NodeStatus) bool {
@@ -376,7 +376,7 @@ func (run *scenarioRun) mustRecover() {
 	run.await("all nodes are healthy", time.Now(), 90*time.Second, func() bool {
 		return !slices.ContainsFunc(run.leader().LocalOverview().Nodes, func(s wire.NodeStatus) bool {
 			n := run.server(s.Name).node()
-			return n == nil || n.Ready() != nil || !s.Healthy || !s.Voter || s.Fitness != wire.Fit
+			return n == nil || n.CheckReady() != nil || !s.Healthy || !s.Voter || s.Fitness != wire.Fit
 		})
 	})
 	for _, s := range run.servers {

@@ -69,7 +69,7 @@ func (w *writes) signedSubmission(object registry.Signed) submission {
 		priority:      priorityOf(object),
 		alwaysInvalid: isOperation && op.Hopeless() != nil, // a create operation that its own keys did not sign
 		validate: func(now registry.Millis) (state.Proposal, *state.Result, error) {
-			return w.state.Check(object, now)
+			return w.state.ValidateAndBuildProposal(object, now)
 		},
 	}
 }
@@ -220,7 +220,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Write
 	default:
 	}
 
-	if err := w.space.Check(priority); err != nil {
+	if err := w.space.CheckRoomForWrite(priority); err != nil {
 		return err
 	}
 	if err := w.state.DiskError(); err != nil {
@@ -233,7 +233,7 @@ func (w *writes) checkWritable(term *lifecycle.LeaderTerm, priority health.Write
 }
 
 // CheckSpace returns an error while less than Config.MinFree is free on the disk.
-func (w *writes) CheckSpace() error { return w.space.Check(health.PriorityOrdinary) }
+func (w *writes) CheckSpace() error { return w.space.CheckRoomForWrite(health.PriorityOrdinary) }
 
 // enqueueAndWait hands a command to the proposer and waits for its outcome. If the wait ends after the command was queued, the
 // outcome is unknown: the command may still be applied at any later time.

@@ -62,7 +62,7 @@ func PartsFromEnv(getenv func(string) string) (p node.Parts) {
 // skipLogSync makes a node acknowledge Raft log writes before they are synced to disk.
 func skipLogSync(c *cluster.Config) {
 	c.OpenLog = func(path string) (raftlog.File, error) {
-		o := boltlog.Options(2 * settingtag.WithDefaults(cluster.Settings{}).LogBytes)
+		o := boltlog.NewBoltOptions(2 * settingtag.WithDefaults(cluster.Settings{}).LogBytes)
 		o.NoSync = true
 		return boltlog.Open(path, o)
 	}

@@ -334,8 +334,8 @@ func (ws *WitnessClient) HasWorkingQuorum() bool {
 	return ws.trust.IsQuorum(working)
 }
 
-// Failure returns the error of the last request to the named witness, or nil. Any goroutine may call it.
-func (ws *WitnessClient) Failure(witnessName string) error {
+// LastWitnessError returns the error of the last request to the named witness, or nil. Any goroutine may call it.
+func (ws *WitnessClient) LastWitnessError(witnessName string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return ws.failures[witnessName]
@@ -346,9 +346,9 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// Cosigners maps each witness's name to whether that witness has cosigned c in time. A signed checkpoint carries no time, so the
+// CosignedByWitness maps each witness's name to whether that witness has cosigned c in time. A signed checkpoint carries no time, so the
 // caller must set c.Time. The correct value is the timestamp of c's last leaf, which is a seal.
-func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
+func CosignedByWitness(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {
 		_, at, ok := w.Cosignature(c.Note)

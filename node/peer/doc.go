@@ -19,7 +19,7 @@
 // The number of unauthenticated connections is limited, and older ones are closed to make room for newer ones (pending.go).
 // A member's new connection can thus displace an outsider's idle one, so idle connections cannot lock the member out.
 //
-// When the certificate files change, connections made after Mesh.Reload use the new files. Reload also closes every connection
+// When the certificate files change, connections made after Mesh.ReloadCertificates use the new files. Reload also closes every connection
 // whose peer presented a certificate that is no longer valid (reverify.go). An open connection is not closed when Admit stops
 // accepting the connection's peer.
 //

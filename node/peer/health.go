@@ -19,7 +19,7 @@ var errLoopback = errors.New("this node listens for its peers only on a loopback
 	"(/etc/hosts may map its host name to one): set node-listen to :PORT, and restart it")
 
 // CertificateExpiry returns the expiry time of the node certificate in use, or that of its CA certificate, whichever is earlier.
-// If Reload has rejected a changed file, the previous certificate is still in use.
+// If ReloadCertificates has rejected a changed file, the previous certificate is still in use.
 func (m *Mesh) CertificateExpiry() time.Time { return m.identity.Load().firstToExpire.NotAfter }
 
 // Fault returns why the other nodes cannot connect to this one, if the cause is its certificate or its listener. It does no I/O.

@@ -36,18 +36,18 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 		expect(n1.Fault(), "(node-cert) expired on")
 		_, err := n2.Raft().Dial(raftTarget(n1), 0)
-		expect(errtext.Cause(err), "its certificate has expired")
+		expect(errtext.PublicCause(err), "its certificate has expired")
 
 		// A renewed certificate ends the warning.
 		ca.issue(t, "n1")
-		if _, err := n1.Reload(); err != nil || n1.CertificateWarning() != "" {
+		if _, err := n1.ReloadCertificates(); err != nil || n1.CertificateWarning() != "" {
 			t.Errorf("after the renewal: got %v and the warnings %q, want neither", err, n1.CertificateWarning())
 		}
 
 		// An hour before the CA certificate expires, the warning names the CA.
 		time.Sleep(time.Until(ca.authority.ExpiresAt()) - time.Hour)
 		ca.issue(t, "n1")
-		_, _ = n1.Reload()
+		_, _ = n1.ReloadCertificates()
 		expect([]string{n1.CertificateWarning()}, "authority (node-ca) expires on")
 	})
 }

@@ -122,22 +122,22 @@ func (id *identity) tlsConfig() *tls.Config {
 // loadFirstIdentity loads the certificate files at startup. It waits briefly if they are being renewed.
 func (m *Mesh) loadFirstIdentity() error {
 	load := func() error {
-		m.seen = pemfile.ChangeDetector{} // forget the rejected files, or Reload would not report their error again
-		_, err := m.Reload()
+		m.seen = pemfile.ChangeDetector{} // forget the rejected files, or ReloadCertificates would not report their error again
+		_, err := m.ReloadCertificates()
 		return err
 	}
 	return pemfile.RetryLoadDuringRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
 }
 
-// Reload reads the certificate, key and CA files. If any has changed, Reload returns true, and new connections use the new files.
+// ReloadCertificates reads the certificate, key and CA files. If any has changed, ReloadCertificates returns true, and new connections use the new files.
 //
-// If Open would reject the new files, Reload returns an error and keeps using the old ones. It repeats the error only after the
+// If Open would reject the new files, ReloadCertificates returns an error and keeps using the old ones. It repeats the error only after the
 // files have changed again. While a file cannot be read, each call returns an error. If rejected files become valid later, for
-// example because a validity period begins, Reload accepts them then.
+// example because a validity period begins, ReloadCertificates accepts them then.
 //
 // Reload also closes a connection if the peer's certificate has expired, or if that certificate's CA was removed. Reload should
 // therefore be called every few seconds. Safe for concurrent use.
-func (m *Mesh) Reload() (changed bool, err error) {
+func (m *Mesh) ReloadCertificates() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()
 	changed, err = m.reload()
@@ -146,7 +146,7 @@ func (m *Mesh) Reload() (changed bool, err error) {
 	return changed, err
 }
 
-// reload is Reload without closing connections. The caller holds m.reloading.
+// reload is ReloadCertificates without closing connections. The caller holds m.reloading.
 func (m *Mesh) reload() (changed bool, err error) {
 	filesChanged, err := m.seen.Changed(m.config.Cert, m.config.Key, m.config.CA)
 	if err != nil {

@@ -146,7 +146,7 @@ func TestOpenWaitsForCertificateRenewalToFinish(t *testing.T) {
 				renewal.Wait()
 
 				// Reload, because Open may have read the old, still valid key pair just before it was replaced.
-				if _, err := m.Reload(); err != nil {
+				if _, err := m.ReloadCertificates(); err != nil {
 					t.Fatal(err)
 				}
 				got := m.identity.Load().pair.Leaf
@@ -166,7 +166,7 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
-		if changed, err := m1.Reload(); changed || err != nil {
+		if changed, err := m1.ReloadCertificates(); changed || err != nil {
 			t.Fatalf("Reload of unchanged files: got %v, %v, want false, nil", changed, err)
 		}
 
@@ -186,12 +186,12 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 
 		// A certificate from the new CA is refused while that CA is not trusted, and the old certificate stays in use.
 		ca.issueAt(t, "n1", next.authority, time.Now(), "n1")
-		changed, err := m1.Reload()
+		changed, err := m1.ReloadCertificates()
 		if changed {
 			t.Error("a certificate of another CA was taken")
 		}
 		expectErrorWith(t, err, "n1-cert.pem", "ca.pem")
-		if changed, err := m1.Reload(); changed || err != nil {
+		if changed, err := m1.ReloadCertificates(); changed || err != nil {
 			t.Errorf("second Reload of the same bad files: got %v, %v, want false, nil", changed, err)
 		}
 
@@ -205,7 +205,7 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 		// With both CAs trusted, old and new connections work.
 		replaceFile(t, ca.path("ca"), append(oldCA, newCA...))
 		for _, m := range []*Mesh{m1, m2} {
-			if changed, err := m.Reload(); !changed || err != nil {
+			if changed, err := m.ReloadCertificates(); !changed || err != nil {
 				t.Fatalf("Reload of %s with both CAs: got %v, %v, want true, nil", m.config.Name, changed, err)
 			}
 		}
@@ -218,7 +218,7 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 
 		// From here on, n1 trusts only the new CA. n2 still has a certificate of the old CA, so n1 refuses it.
 		replaceFile(t, ca.path("ca"), newCA)
-		if changed, err := m1.Reload(); !changed || err != nil {
+		if changed, err := m1.ReloadCertificates(); !changed || err != nil {
 			t.Fatalf("Reload with only the new CA: got %v, %v, want true, nil", changed, err)
 		}
 		if _, err := raft2.Dial(raftTarget(m1), 0); err == nil {
@@ -237,10 +237,10 @@ func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 		m := open(t, ca.issue(t, "n1"))
 		// The times in a certificate are whole seconds. So this one becomes valid in 2 to 3 s.
 		ca.issueAt(t, "n1", ca.authority, time.Now().Add(backdate+3*time.Second), "n1")
-		_, err := m.Reload()
+		_, err := m.ReloadCertificates()
 		expectErrorWith(t, err, "valid only from")
 		time.Sleep(3 * time.Second)
-		if changed, err := m.Reload(); !changed || err != nil {
+		if changed, err := m.ReloadCertificates(); !changed || err != nil {
 			t.Errorf("Reload after the certificate became valid: got %v, %v, want true, nil", changed, err)
 		}
 	})

@@ -70,7 +70,7 @@ func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 		reload := func() {
 			t.Helper()
 			for _, m := range []*Mesh{n1, n2} {
-				if changed, err := m.Reload(); !changed || err != nil {
+				if changed, err := m.ReloadCertificates(); !changed || err != nil {
 					t.Fatalf("%s: got %v, %v, want new files to be taken", m.config.Name, changed, err)
 				}
 			}

@@ -19,7 +19,7 @@ import (
 //   - the log's entry at durableIndex has a different term: log and state come from different histories;
 //   - an entry that Raft must replay (one after durableIndex) is missing or corrupt.
 func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
-	first, last, err := l.Bounds()
+	first, last, err := l.FirstAndLastIndex()
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (l *Log) CheckMatchesState(durableIndex, durableTerm uint64) error {
 // are deleted too. If these stale entries stayed, Raft would compare the leader's appends with them, and would reject the appends
 // forever.
 func (l *Log) AlignWithSnapshot(index, term uint64) error {
-	first, last, err := l.Bounds()
+	first, last, err := l.FirstAndLastIndex()
 	if err != nil {
 		return err
 	}

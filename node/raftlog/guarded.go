@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// Node is the interface through which GuardedLog queries the node that owns the Raft log.
-type Node interface {
+// OwnerNode is the interface through which GuardedLog queries the node that owns the Raft log.
+type OwnerNode interface {
 	// DurableIndex returns the index up to which the state is on disk, and so survives a crash without the log.
 	DurableIndex() (uint64, error)
 
@@ -28,14 +28,14 @@ type Node interface {
 // a single goroutine.
 type GuardedLog struct {
 	*Log
-	node Node
+	node OwnerNode
 
 	lastStoreFailed    bool // the next StoreLogs must first delete any entries that the failed call left
 	awaitsReplacements bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
 // AsGuardedLog wraps l in the raft.LogStore that Raft must use.
-func (l *Log) AsGuardedLog(node Node) *GuardedLog { return &GuardedLog{Log: l, node: node} }
+func (l *Log) AsGuardedLog(node OwnerNode) *GuardedLog { return &GuardedLog{Log: l, node: node} }
 
 // GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and ends the calling goroutine, because Raft
 // would panic on a returned error. stable.Set does the same.

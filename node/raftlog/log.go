@@ -32,8 +32,8 @@ type File interface {
 	raft.StableStore
 	io.Closer
 
-	// Bounds returns the indexes of the first and the last entry, or 0 and 0 if the log is empty.
-	Bounds() (first, last uint64, err error)
+	// IndexRange returns the indexes of the first and the last entry, or 0 and 0 if the log is empty.
+	IndexRange() (first, last uint64, err error)
 
 	// CopyValues copies all stable-store values to another file.
 	CopyValues(to raft.StableStore) error
@@ -83,7 +83,7 @@ func Open(path string, openFile func(path string) (File, error), onFatalError fu
 
 // measure initialises the size estimate from the file.
 func (l *Log) measure() error {
-	first, last, err := l.Bounds()
+	first, last, err := l.FirstAndLastIndex()
 	if err != nil {
 		return err
 	}
@@ -97,22 +97,22 @@ func (l *Log) measure() error {
 
 func (l *Log) Path() string { return l.path }
 
-// Bounds returns the indexes of the first and the last entry, or 0 and 0 if the log is empty.
-func (l *Log) Bounds() (first, last uint64, err error) {
+// FirstAndLastIndex returns the indexes of the first and the last entry, or 0 and 0 if the log is empty.
+func (l *Log) FirstAndLastIndex() (first, last uint64, err error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	return l.file.Bounds()
+	return l.file.IndexRange()
 }
 
 // FirstIndex implements raft.LogStore.
 func (l *Log) FirstIndex() (uint64, error) {
-	first, _, err := l.Bounds()
+	first, _, err := l.FirstAndLastIndex()
 	return first, err
 }
 
 // LastIndex implements raft.LogStore.
 func (l *Log) LastIndex() (uint64, error) {
-	_, last, err := l.Bounds()
+	_, last, err := l.FirstAndLastIndex()
 	return last, err
 }
 
@@ -126,7 +126,7 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 // ScanForCorruption reads every entry to detect corruption. It returns the index of the last corrupt entry, or 0 if there is
 // none. Entries that are deleted during the scan are skipped.
 func (l *Log) ScanForCorruption(ctx context.Context) (corruptIndex uint64, err error) {
-	first, last, err := l.Bounds()
+	first, last, err := l.FirstAndLastIndex()
 	if err != nil {
 		return 0, err
 	}
@@ -185,7 +185,7 @@ func (l *Log) write(do func() error) error {
 // leader's log. Any other range is a prefix that is being compacted. A prefix is deleted in batches, so that appends can
 // run in between.
 func (l *Log) DeleteRange(firstIndex, lastIndex uint64) error {
-	_, last, err := l.Bounds()
+	_, last, err := l.FirstAndLastIndex()
 	if err != nil {
 		return err
 	}
@@ -283,12 +283,12 @@ func (l *Log) SizeBytes() int64 { return l.size.retained() }
 // SizeBytesAfterIndex returns the approximate size of the entries after index.
 func (l *Log) SizeBytesAfterIndex(index uint64) int64 { return l.size.after(index) }
 
-// FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only RewriteFile reclaims that space.
-func (l *Log) FreeBytes() int64 {
+// ReclaimableBytes returns the unused space inside the file, or 0 if the file does not report it. Only RewriteFile reclaims that space.
+func (l *Log) ReclaimableBytes() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
-	if f, ok := l.file.(interface{ FreeBytes() int64 }); ok {
-		return f.FreeBytes()
+	if f, ok := l.file.(interface{ ReclaimableBytes() int64 }); ok {
+		return f.ReclaimableBytes()
 	}
 	return 0
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// fakeNode is a Node with fixed indexes.
+// fakeNode is a OwnerNode with fixed indexes.
 type fakeNode struct{ durable, committed uint64 }
 
 func (n fakeNode) DurableIndex() (uint64, error) { return n.durable, nil }
@@ -25,7 +25,7 @@ func (n fakeNode) HeldByState() (uint64, bool)   { return n.committed, true }
 // openLog opens the log at path. The test fails if the log reports a fatal error.
 func openLog(t *testing.T, path string) *Log {
 	t.Helper()
-	open := func(path string) (File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
+	open := func(path string) (File, error) { return boltlog.Open(path, boltlog.NewBoltOptions(1<<20)) }
 	l, err := Open(path, open, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)
@@ -228,11 +228,11 @@ func TestRewriteReclaimsFreePages(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	before := s.FreeBytes()
+	before := s.ReclaimableBytes()
 	if err := s.RewriteFile(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if after := s.FreeBytes(); before < size || after > size/2 {
+	if after := s.ReclaimableBytes(); before < size || after > size/2 {
 		t.Errorf("%d bytes were free, and %d are, want the deleted entry's %d, then few", before, after, size)
 	}
 }
@@ -276,7 +276,7 @@ func TestRewriteKeepsEntriesAndValues(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	db, err := boltlog.Open(s.path, boltlog.Options(0))
+	db, err := boltlog.Open(s.path, boltlog.NewBoltOptions(0))
 	if err != nil {
 		t.Fatal(err)
 	}

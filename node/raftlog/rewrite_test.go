@@ -37,7 +37,7 @@ func (l *Log) mustHaveTerms(t *testing.T, want map[uint64]uint64) {
 		t.Fatal(err)
 	}
 
-	db, err := boltlog.Open(l.path, boltlog.Options(0))
+	db, err := boltlog.Open(l.path, boltlog.NewBoltOptions(0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestRewriteIncludesChangesMadeDuringCopy(t *testing.T) {
 			}
 
 			path := s.path + vfsutil.TemporarySuffix
-			db, err := boltlog.Open(path, boltlog.Options(1<<20))
+			db, err := boltlog.Open(path, boltlog.NewBoltOptions(1<<20))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -186,7 +186,7 @@ func TestRewriteDoesNotLoseConcurrentWrites(t *testing.T) {
 func TestLogIsReadableDuringRewrite(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 300, 300)
-	db, err := boltlog.Open(s.path+vfsutil.TemporarySuffix, boltlog.Options(1<<20))
+	db, err := boltlog.Open(s.path+vfsutil.TemporarySuffix, boltlog.NewBoltOptions(1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -149,7 +149,7 @@ func (c *chronicle) checkpoint(key jws.PrivateKey) state.Command {
 	verifier, err := note.NewVerifier(verifierIn(c.t, c.country, key))
 	check(c.t, err)
 	head := proof.Checkpoint{Origin: verifier.Name()}
-	head.Size, head.Root = c.store.Log().Head()
+	head.Size, head.Root = c.store.Log().SizeAndRoot()
 	signed, err := note.Sign(&note.Note{Text: head.Text()}, noteSigner{verifier, key})
 	check(c.t, err)
 

@@ -51,7 +51,7 @@ func (c *chronicle) validated(kind state.CommandType, request []byte) state.Comm
 	c.t.Helper()
 	object, err := state.ParseSigned(kind, request)
 	check(c.t, err)
-	proposal, _, err := c.store.Check(object, c.now+1000)
+	proposal, _, err := c.store.ValidateAndBuildProposal(object, c.now+1000)
 	check(c.t, err)
 	return proposal.Command()
 }

@@ -71,7 +71,7 @@ func newHistory(t *testing.T) *history {
 	check(t, err)
 	parsed, err := registry.ParseSignedPolicy([]byte(signed.Compact()))
 	check(t, err)
-	proposal, _, err := store.Check(parsed, 0)
+	proposal, _, err := store.ValidateAndBuildProposal(parsed, 0)
 	check(t, err)
 	h.apply(t, store, proposal)
 

@@ -77,7 +77,7 @@ func forge(honest *chronicle, random *rand.Rand) (forged *chronicle, how string)
 			_, signed, _ := strings.Cut(string(c.Bytes), "\n")
 			p, err := proof.ParseCheckpoint(signed)
 			check(t, err)
-			if size, root := forged.store.Log().Head(); size != p.Size || root != p.Root {
+			if size, root := forged.store.Log().SizeAndRoot(); size != p.Size || root != p.Root {
 				if !resigns {
 					continue
 				}

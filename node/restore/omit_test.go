@@ -112,7 +112,7 @@ func newOutageHistory(t *testing.T, seed uint64) *outageHistory {
 		case n < 5:
 			h.write(seal())
 			checkpoint := h.checkpoint(h.logKey)
-			size, _ := h.store.Log().Head()
+			size, _ := h.store.Log().SizeAndRoot()
 			h.write()
 			if !witnessesDown {
 				h.add(checkpoint)

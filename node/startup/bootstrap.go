@@ -187,7 +187,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 
 	b.foundingAtPeer = slices.ContainsFunc(replies, func(reply PollResult) bool { return reply.Hello.FoundingRequested })
 
-	var missing errtext.List
+	var missing errtext.ErrorList
 	var refusals []string // the errors of the nodes that did not admit this node
 	runningPeer := ""     // the name of a node whose cluster has already run
 	var forbidden error   // why that cluster refuses to admit this node

@@ -30,9 +30,9 @@ type PollResult struct {
 	others    []peerrpc.Peer // other nodes that the reply named, which must be polled too
 }
 
-// Hello sends a HelloRequest to p. clusterHasRun is true if this node belongs to a cluster that has run, and p is expected to
+// SendHello sends a HelloRequest to p. clusterHasRun is true if this node belongs to a cluster that has run, and p is expected to
 // belong to it too.
-func (o *Peers) Hello(ctx context.Context, p peerrpc.Peer, clusterHasRun bool) PollResult {
+func (o *Peers) SendHello(ctx context.Context, p peerrpc.Peer, clusterHasRun bool) PollResult {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 
@@ -75,8 +75,8 @@ func (greet HelloFunc) askForVoters(ctx context.Context, p peerrpc.Peer) PollRes
 	return answer
 }
 
-// PollKnown sends a hello to each known peer that passes TrustsHelloReply, and then to the voters that their replies name.
-func (o *Peers) PollKnown(ctx context.Context, sendHello HelloFunc) []PollResult {
+// PollKnownPeers sends a hello to each known peer that passes TrustsHelloReply, and then to the voters that their replies name.
+func (o *Peers) PollKnownPeers(ctx context.Context, sendHello HelloFunc) []PollResult {
 	peers := slices.Concat(o.KnownPeers(), o.LearnedPeers())
 	peers = slices.DeleteFunc(peers, func(p peerrpc.Peer) bool { return !o.TrustsHelloReply(p.Name) })
 
@@ -141,8 +141,8 @@ type MembershipView struct {
 	IsMember  bool   // the peer says that the caller is a member
 }
 
-// PollViews polls all peers in parallel for their MembershipView. It takes at most CallTimeout.
-func (o *Peers) PollViews(ctx context.Context, peers []peerrpc.Peer, sendHello HelloFunc) (all []MembershipView) {
+// PollMembershipViews polls all peers in parallel for their MembershipView. It takes at most CallTimeout.
+func (o *Peers) PollMembershipViews(ctx context.Context, peers []peerrpc.Peer, sendHello HelloFunc) (all []MembershipView) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 

@@ -37,7 +37,7 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	var liveVoters []string  // the voters among withData, plus this node
 	var signsOfLife []string // signs that the cluster is running without this node
 	voters := VoterNames(conf)
-	for _, view := range b.others.PollViews(ctx, peers, b.sendHello) {
+	for _, view := range b.others.PollMembershipViews(ctx, peers, b.sendHello) {
 		if !view.HasRun {
 			continue
 		}

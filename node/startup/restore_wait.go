@@ -72,7 +72,7 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult)
 	}
 
 	// Otherwise every member must have been restored from the same backup, and must not have started yet.
-	var missing errtext.List
+	var missing errtext.ErrorList
 	for _, reply := range replies {
 		name := reply.Peer.Name
 		other := reply.Hello

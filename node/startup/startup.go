@@ -137,7 +137,7 @@ func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 // sendHello sends a hello to p, as a node that has not started Raft.
 func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) PollResult {
 	const hasRun = false // this node is not yet part of a running cluster
-	return b.others.Hello(ctx, p, hasRun)
+	return b.others.SendHello(ctx, p, hasRun)
 }
 
 // checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must

@@ -78,7 +78,7 @@ func sameRecovery(x, y *RecoveryRecord) bool {
 
 func openLog(t *testing.T) *raftlog.Log {
 	t.Helper()
-	open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
+	open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.NewBoltOptions(1<<20)) }
 	l, err := raftlog.Open(filepath.Join(t.TempDir(), raftlog.FileName), open, func(err error) { t.Error(err) })
 	if err != nil {
 		t.Fatal(err)

@@ -317,7 +317,7 @@ func (a *actor) sendStatus(o *org) {
 		},
 	})
 
-	res, err := a.submit(a.store.Check(s, a.now))
+	res, err := a.submit(a.store.ValidateAndBuildProposal(s, a.now))
 	if res.Duplicate {
 		return
 	}
@@ -367,7 +367,7 @@ func (a *actor) applyAcceptance(o *org, acc *registry.Acceptance) {
 	}
 	at := a.m.nextTime(a.now)
 	next, want := r.strands[acc.Strand].Check(acc, env)
-	res, err := a.submit(a.store.Check(acc, a.now))
+	res, err := a.submit(a.store.ValidateAndBuildProposal(acc, a.now))
 	if known := a.m.acceptances[acc.Name] && r.lineage.Status != registry.Erased; res.Duplicate != known {
 		a.rt.Fatalf("acceptance: known %v, want %v", res.Duplicate, known)
 	}

@@ -18,7 +18,7 @@ func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	fx := &fixture{t: t, store: s, now: start}
 	p := newPerson(t)
 	op := fx.signOp(p, registry.Create, firstKey, noUndo, p.record())
-	_, _, err := s.Check(op, fx.now)
+	_, _, err := s.ValidateAndBuildProposal(op, fx.now)
 	if !errors.Is(err, registry.Unavailable) || err.Error() != "registry has no policy yet" {
 		t.Errorf("Check: got %v, want unavailable for lack of a policy", err)
 	}
@@ -175,7 +175,7 @@ func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 	// Another provider cannot accept the strand, and nobody can accept a decoy.
 	stranger := fx.createProvider("Other")
 	a := fx.signAcceptance(stranger, p.id, d.Digest, true)
-	_, _, err := fx.store.Check(a, fx.now)
+	_, _, err := fx.store.ValidateAndBuildProposal(a, fx.now)
 	fx.wantRefused(registry.Forbidden, err)
 	fx.wantRefused(registry.NotFound, errorOf(fx.submitAcceptance(o, p.id, registry.NewDecoy(), true)))
 	fx.checkIntegrity()

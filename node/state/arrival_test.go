@@ -46,7 +46,7 @@ func TestAcceptanceFromBeforeMoveCannotBeReplayed(t *testing.T) {
 	n.xb.mustSucceed(n.xb.submitAllPages(ArrivalCommand, proof.Attach(n.xa.signArrival(alice, b), b.JSON())))
 
 	// The old acceptance is refused there. A new one is accepted.
-	n.wantRefused(registry.Conflict, "before the passport has moved", errorOf(n.xb.submit(n.xb.store.Check(old, n.xb.now))))
+	n.wantRefused(registry.Conflict, "before the passport has moved", errorOf(n.xb.submit(n.xb.store.ValidateAndBuildProposal(old, n.xb.now))))
 	n.xb.mustAccept(vault, alice.id, d.Digest)
 }
 

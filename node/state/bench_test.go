@@ -325,7 +325,7 @@ func BenchmarkCheckCreate(b *testing.B) {
 	defer reportCPUTime(b)()
 
 	for b.Loop() {
-		_, _, err := fx.store.Check(op, fx.now)
+		_, _, err := fx.store.ValidateAndBuildProposal(op, fx.now)
 		must(b, err)
 	}
 }

@@ -463,7 +463,7 @@ func TestPassportBundleVerifiesDespiteInvalidProviders(t *testing.T) {
 	b, err := fx.store.Log().SubjectBundle(t.Context(), subject)
 	must(t, err)
 	if o, err := merkle.VerifyMapProof(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil ||
-		merkle.Type(o.Status) != merkle.TypeAccepted {
+		merkle.LeafType(o.Status) != merkle.TypeAccepted {
 		t.Errorf("granted strand: got %+v, %v, want it accepted", o, err)
 	}
 

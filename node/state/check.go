@@ -43,7 +43,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	return known, nil
 }
 
-// Check validates an object on the leader, before the object is proposed. The argument "now" is the leader's clock. Check returns
+// ValidateAndBuildProposal validates an object on the leader, before the object is proposed. The argument "now" is the leader's clock. Check returns
 // exactly one of three things: a proposal, a duplicate's original result, or an error.
 //
 // The result reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is up to date.
@@ -52,7 +52,7 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 // Internal if the store fails. Any other error comes from the method that checks the object's type: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check. These methods list their kinds of error. An acceptance can
 // also fail with Quota.
-func (s *Store) Check(signed registry.Signed, now registry.Millis) (Proposal, *Result, error) {
+func (s *Store) ValidateAndBuildProposal(signed registry.Signed, now registry.Millis) (Proposal, *Result, error) {
 	if a, ok := signed.(*Approval); ok {
 		return s.checkApproval(a, now)
 	}

@@ -105,7 +105,7 @@ func TestErasureLeavesOnlyTombstone(t *testing.T) {
 		}
 	}
 
-	_, _, err := fx.store.Check(a, fx.now)
+	_, _, err := fx.store.ValidateAndBuildProposal(a, fx.now)
 	fx.wantRefused(registry.Gone, err)
 	_, _, err = fx.store.History(p.id, nil, 10)
 	fx.wantRefused(registry.Gone, err)

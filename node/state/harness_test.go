@@ -130,7 +130,7 @@ func (fx *fixture) propose(commands ...Command) []Result {
 	return results[0]
 }
 
-// submit takes the return values of Store.Check. Like a leader, it proposes the command unless Check rejected it or found a
+// submit takes the return values of Store.ValidateAndBuildProposal. Like a leader, it proposes the command unless Check rejected it or found a
 // duplicate.
 func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) {
 	fx.t.Helper()
@@ -148,16 +148,16 @@ func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) 
 // submitOp checks an operation and proposes it. The next methods do the same for the other kinds of statement.
 func (fx *fixture) submitOp(op *registry.Operation) (Result, error) {
 	fx.t.Helper()
-	return fx.submit(fx.store.Check(op, fx.now))
+	return fx.submit(fx.store.ValidateAndBuildProposal(op, fx.now))
 }
 
-// checkPolicy is Store.Check for the text of a signed policy.
+// checkPolicy is Store.ValidateAndBuildProposal for the text of a signed policy.
 func checkPolicy(s *Store, raw []byte) (Proposal, *Result, error) {
 	p, err := registry.ParseSignedPolicy(raw)
 	if err != nil {
 		return Proposal{}, nil, err
 	}
-	return s.Check(p, 0)
+	return s.ValidateAndBuildProposal(p, 0)
 }
 
 func (fx *fixture) submitPolicy(p registry.Policy, signer jws.Signer) (Result, error) {
@@ -181,12 +181,12 @@ func (fx *fixture) submitStatus(id registry.ID, head registry.OpID, st registry.
 
 	s, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(fx.t, err)
-	return fx.submit(fx.store.Check(s, fx.now))
+	return fx.submit(fx.store.ValidateAndBuildProposal(s, fx.now))
 }
 
 func (fx *fixture) submitAcceptance(o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
 	fx.t.Helper()
-	return fx.submit(fx.store.Check(fx.signAcceptance(o, sub, d, accepted), fx.now))
+	return fx.submit(fx.store.ValidateAndBuildProposal(fx.signAcceptance(o, sub, d, accepted), fx.now))
 }
 
 func (fx *fixture) signAcceptance(o *org, sub registry.ID, d registry.Digest, accepted bool) *registry.Acceptance {

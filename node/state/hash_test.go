@@ -184,15 +184,15 @@ func TestResultIncludesRaftIndex(t *testing.T) {
 	d := fx.newStrand("purchases", o.id)
 	fx.mustUpdate(p, firstKey, p.record(d.Digest), d)
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
-	_, err := fx.submit(fx.store.Check(a, fx.now))
+	_, err := fx.submit(fx.store.ValidateAndBuildProposal(a, fx.now))
 	must(t, err)
 
 	// For a duplicate of any kind, Check reports the store's current index.
 	fx.propose(TickProposal().Command())
 	cases := map[string]func() (Proposal, *Result, error){
-		"create":     func() (Proposal, *Result, error) { return fx.store.Check(create, fx.now) },
-		"update":     func() (Proposal, *Result, error) { return fx.store.Check(update, fx.now) },
-		"acceptance": func() (Proposal, *Result, error) { return fx.store.Check(a, fx.now) },
+		"create":     func() (Proposal, *Result, error) { return fx.store.ValidateAndBuildProposal(create, fx.now) },
+		"update":     func() (Proposal, *Result, error) { return fx.store.ValidateAndBuildProposal(update, fx.now) },
+		"acceptance": func() (Proposal, *Result, error) { return fx.store.ValidateAndBuildProposal(a, fx.now) },
 		"policy":     func() (Proposal, *Result, error) { return checkPolicy(fx.store, fx.policyText()) },
 	}
 
@@ -238,9 +238,9 @@ func TestDuplicateStatementReturnsCurrentRaftIndex(t *testing.T) {
 
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
-	r := fx.mustSucceed(fx.submit(fx.store.Check(st, fx.now)))
+	r := fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(st, fx.now)))
 	fx.createPassport()
-	_, known, err := fx.store.Check(st, fx.now)
+	_, known, err := fx.store.ValidateAndBuildProposal(st, fx.now)
 	must(t, err)
 	if known == nil || known.Index != fx.index || r.Index >= known.Index {
 		t.Errorf("status applied at %d: got %+v, want it known at the later index %d", r.Index, known, fx.index)

@@ -87,7 +87,7 @@ func (p *player) step(st historyStep) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c, known, err := p.s.Check(op, st.Time)
+		c, known, err := p.s.ValidateAndBuildProposal(op, st.Time)
 		if st.Error == "" && errors.Is(err, registry.Forbidden) && p.isRevoked(op.ID) {
 			// Before release 0.15.0, leaders let a revoked organisation rename itself. This release must apply such an entry as
 			// the old releases do.
@@ -99,7 +99,7 @@ func (p *player) step(st historyStep) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c, known, err := p.s.Check(s, st.Time)
+		c, known, err := p.s.ValidateAndBuildProposal(s, st.Time)
 		return p.submit(st.Time, c, known, err)
 	}
 
@@ -107,7 +107,7 @@ func (p *player) step(st historyStep) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	c, known, err := p.s.Check(a, st.Time)
+	c, known, err := p.s.ValidateAndBuildProposal(a, st.Time)
 	return p.submit(st.Time, c, known, err)
 }
 

@@ -287,7 +287,7 @@ func verifyLog(ctx context.Context, r pebble.Reader) error {
 	if _, err := (committed{r}).view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
 		return err
 	}
-	return trees.Check(ctx, r, func(from int64) ([]merkle.Leaf, error) {
+	return trees.VerifyStored(ctx, r, func(from int64) ([]merkle.Leaf, error) {
 		return readLeaves(r, uint64(from), min(uint64(from)+logChunk, counters.NextPosition))
 	})
 }

@@ -447,7 +447,7 @@ func TestMapVerificationCanBeCancelled(t *testing.T) {
 	fx.seal()
 	ctx, cancel := context.WithCancel(t.Context())
 
-	err := trees.Check(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
+	err := trees.VerifyStored(ctx, fx.store.db, func(from int64) ([]merkle.Leaf, error) {
 		// This callback still returns all leaves, so only the check of the map can notice the cancellation.
 		cancel()
 		return readLeaves(fx.store.db, uint64(from), fx.store.NextLogPosition())

@@ -56,7 +56,7 @@ func (e *LogEntry) Leaf() (merkle.Leaf, error) {
 	if e.Type == registry.EntrySeal {
 		return merkle.NewSeal(merkle.Hash(e.Subject), e.Seq, int64(e.Time))
 	}
-	return merkle.NewLeaf(merkle.Type(e.Type), merkle.Key(e.Subject), e.Seq, int64(e.Time), e.Commitment)
+	return merkle.NewLeaf(merkle.LeafType(e.Type), merkle.Key(e.Subject), e.Seq, int64(e.Time), e.Commitment)
 }
 
 // objectRef says where the signed object of a public entry is stored. For an organisation, seq is the number of an operation, or

@@ -269,7 +269,7 @@ func compareSeals(t failer, entries []LogEntry) {
 		}
 
 		seqs[c]++
-		openings[leaf.Subject()] = openings[leaf.Subject()].Next(leaf)
+		openings[leaf.Subject()] = openings[leaf.Subject()].AfterLeaf(leaf)
 	}
 }
 

@@ -389,7 +389,7 @@ func TestMoveOfLongHistoryIsPaginated(t *testing.T) {
 		n.wantHome(alice, nil)
 		o, err := ParseSigned(ArrivalCommand, from.arrivalOf(alice, alice.id))
 		must(t, err)
-		p, _, err := to.store.Check(o, to.now)
+		p, _, err := to.store.ValidateAndBuildProposal(o, to.now)
 		must(t, err)
 		if len(p.command.Bytes) > maxPageBytes+256 {
 			t.Errorf("got a page of %d bytes, want at most %d", len(p.command.Bytes), maxPageBytes+256)

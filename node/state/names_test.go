@@ -111,7 +111,7 @@ func TestStatusReasonWithInvisibleCharacterIsRefused(t *testing.T) {
 
 	st, err := registry.ParseStatus([]byte(msg.Compact()))
 	must(t, err)
-	_, err = fx.submit(fx.store.Check(st, fx.now))
+	_, err = fx.submit(fx.store.ValidateAndBuildProposal(st, fx.now))
 	fx.wantRefused(registry.Invalid, err)
 }
 

@@ -135,7 +135,7 @@ func (fx *fixture) submitOnePage(t CommandType, raw []byte) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	return fx.submit(fx.store.Check(o, fx.now))
+	return fx.submit(fx.store.ValidateAndBuildProposal(o, fx.now))
 }
 
 // submitAllPages proposes commands for a statement until its whole bundle is applied, as a leader does.

@@ -63,7 +63,7 @@ func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 		"a guess at what the provider has signed": func(d registry.Digest) *registry.Acceptance {
 			signed := fx.signAcceptance(o, p.id, d, true)
 			if d == granted.Digest {
-				fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now)))
+				fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(signed, fx.now)))
 			}
 			return withBadSignature(t, signed)
 		},
@@ -75,7 +75,7 @@ func TestRejectionTimingDoesNotLeakPrivateStrand(t *testing.T) {
 		refusal := func(d registry.Digest) func() {
 			a := acceptance(d)
 			return func() {
-				if _, known, err := fx.store.Check(a, fx.now); known != nil || registry.KindOf(err) != registry.NotFound {
+				if _, known, err := fx.store.ValidateAndBuildProposal(a, fx.now); known != nil || registry.KindOf(err) != registry.NotFound {
 					t.Fatalf("%s: Check = %v, %v, want not-found", what, known, err)
 				}
 			}

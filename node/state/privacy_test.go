@@ -139,13 +139,13 @@ func TestForgedAcceptanceCannotRevealPrivateStrand(t *testing.T) {
 	o := fx.createProvider("Vault")
 	p, d := fx.createPassportWithDecoys(o, registry.Granted)
 	signed := fx.signAcceptance(o, p.id, d.Digest, true)
-	fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now)))
-	if again := fx.mustSucceed(fx.submit(fx.store.Check(signed, fx.now))); !again.Duplicate {
+	fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(signed, fx.now)))
+	if again := fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(signed, fx.now))); !again.Duplicate {
 		t.Error("the provider's own acceptance is not known")
 	}
 
 	// A forged acceptance with the right content gets the same error as a forged acceptance of a decoy.
-	_, err := fx.submit(fx.store.Check(withBadSignature(t, signed), fx.now))
+	_, err := fx.submit(fx.store.ValidateAndBuildProposal(withBadSignature(t, signed), fx.now))
 	fx.wantRefused(registry.NotFound, err)
 }
 

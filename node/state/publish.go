@@ -193,8 +193,8 @@ type Log struct{ s *Store }
 // Log returns a handle to the log's Merkle tree, checkpoints and proofs.
 func (s *Store) Log() Log { return Log{s} }
 
-// Head returns the current size and root of the log's Merkle tree, which may be ahead of the published checkpoint.
-func (l Log) Head() (size int64, root merkle.Hash) {
+// SizeAndRoot returns the current size and root of the log's Merkle tree, which may be ahead of the published checkpoint.
+func (l Log) SizeAndRoot() (size int64, root merkle.Hash) {
 	log := l.s.visible.Load().trees.Log
 	return log.Size(), log.Root()
 }
@@ -273,7 +273,7 @@ func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 	}
 
 	var head proof.Checkpoint
-	head.Size, head.Root = l.Head()
+	head.Size, head.Root = l.SizeAndRoot()
 	if size > 0 && size <= head.Size {
 		prefix, prefixErr := head.Prefix(size, trees.TileReader{Reader: l.s.db})
 		if prefixErr == nil && prefix.Root != root {
@@ -285,12 +285,12 @@ func (l Log) CheckRoot(size int64, root merkle.Hash) error {
 
 // ProveConsistency returns the consistency proof from the log at oldSize to the checkpoint c. oldSize must be at least 1.
 func (l Log) ProveConsistency(oldSize int64, c proof.Checkpoint) ([]merkle.Hash, error) {
-	p, err := l.Prefix(oldSize, c)
+	p, err := l.ProvePrefix(oldSize, c)
 	return p.ConsistencyProof, err
 }
 
-// Prefix returns the log's root at oldSize, and the consistency proof from there to the checkpoint c.
-func (l Log) Prefix(oldSize int64, c proof.Checkpoint) (proof.Prefix, error) {
+// ProvePrefix returns the log's root at oldSize, and the consistency proof from there to the checkpoint c.
+func (l Log) ProvePrefix(oldSize int64, c proof.Checkpoint) (proof.Prefix, error) {
 	return c.Prefix(oldSize, trees.TileReader{Reader: l.s.db})
 }
 

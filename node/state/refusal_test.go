@@ -83,7 +83,7 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	// first succeeds, the second conflicts, and the third is a duplicate.
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
-		c, known, err := fx.store.Check(op, fx.now)
+		c, known, err := fx.store.ValidateAndBuildProposal(op, fx.now)
 		must(t, err)
 		if known != nil {
 			t.Fatalf("Check = %+v, want the operation to be new", known)
@@ -116,7 +116,7 @@ func TestApplyRejectsCommandIfProviderRecordHasChanged(t *testing.T) {
 	o := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", o.id)
 	p := fx.createPassport(d)
-	prop, _, err := fx.store.Check(fx.signAcceptance(o, p.id, d.Digest, true), fx.now)
+	prop, _, err := fx.store.ValidateAndBuildProposal(fx.signAcceptance(o, p.id, d.Digest, true), fx.now)
 	must(t, err)
 
 	fx.mustUpdate(&o.person, firstKey, o.orgRecord())
@@ -129,8 +129,8 @@ func TestApplyRejectsCommandIfProviderRecordHasChanged(t *testing.T) {
 
 	// After a new Check, the acceptance is applied. Submitting it again reports a duplicate.
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
-	first := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
-	again := fx.mustSucceed(fx.submit(fx.store.Check(a, fx.now)))
+	first := fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(a, fx.now)))
+	again := fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(a, fx.now)))
 	switch {
 	case !again.Duplicate:
 		t.Error("second submission: Duplicate = false, want true")

@@ -200,8 +200,8 @@ func (h *followedHistory) awaitFinal() {
 	h.check()
 }
 
-func (h *followedHistory) leafTypes() map[merkle.Type]bool {
-	types := map[merkle.Type]bool{}
+func (h *followedHistory) leafTypes() map[merkle.LeafType]bool {
+	types := map[merkle.LeafType]bool{}
 	for _, fx := range h.all() {
 		leaves, err := readLeaves(fx.store.db, 0, fx.store.NextLogPosition())
 		must(h.t, err)

@@ -57,7 +57,7 @@ func TestRestrictedAccreditationKeyCanOnlyApproveAndSuspend(t *testing.T) {
 	st, err := registry.ParseStatus([]byte(revocation.Compact()))
 	must(t, err)
 	must(t, fx.propose(Command{Type: StatusCommand, Bytes: st.Bytes()})[0].Err)
-	fx.mustSucceed(fx.submit(fx.store.Check(st, fx.now)))
+	fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(st, fx.now)))
 }
 
 func TestCurrentPolicyDecidesWhetherKeyIsRestricted(t *testing.T) {

@@ -38,7 +38,7 @@ func TestCommittedRenameIsAppliedDespiteRevocation(t *testing.T) {
 	fx := newFixture(t)
 	o := fx.createOrganisation("Vault")
 	o.name = "Second"
-	proposal, known, err := fx.store.Check(fx.signOp(&o.person, registry.Update, firstKey, noUndo, o.orgRecord()), fx.now)
+	proposal, known, err := fx.store.ValidateAndBuildProposal(fx.signOp(&o.person, registry.Update, firstKey, noUndo, o.orgRecord()), fx.now)
 
 	fx.mustSucceed(fx.submitStatus(o.id, o.head, registry.OrgRevoked, 1))
 	fx.mustSucceed(fx.submit(proposal, known, err))

@@ -43,7 +43,7 @@ func (fx *fixture) applyAsFollower(c Command) Result {
 
 func (fx *fixture) checkedCommand(o registry.Signed) Command {
 	fx.t.Helper()
-	p, _, err := fx.store.Check(o, fx.now)
+	p, _, err := fx.store.ValidateAndBuildProposal(o, fx.now)
 	must(fx.t, err)
 	return p.Command()
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // This file has the path that all signed objects share: parse, load the signer's record, validate, apply. Validation
-// runs twice with the same code: on the leader before the proposal (Store.Check), and on every node in ApplyBatch.
+// runs twice with the same code: on the leader before the proposal (Store.ValidateAndBuildProposal), and on every node in ApplyBatch.
 
 // signedCommand completes the spec of a command that carries a signed object.
 //
@@ -44,7 +44,7 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 	return spec
 }
 
-// parsed returns the command's signed object. It calls the replay function only if neither Store.Check nor decodeEntries has
+// parsed returns the command's signed object. It calls the replay function only if neither Store.ValidateAndBuildProposal nor decodeEntries has
 // already parsed the object.
 func (c *Command) parsed(replay func([]byte) (registry.Signed, error)) (registry.Signed, error) {
 	switch {
@@ -79,7 +79,7 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in Store.Check, and false in ApplyBatch. Some checks, such as those of names and of the signature, run
+	// proposing is true in Store.ValidateAndBuildProposal, and false in ApplyBatch. Some checks, such as those of names and of the signature, run
 	// only while proposing. ApplyBatch checks signatures separately (signatures.go). The leader pins the issuer's record, so the
 	// command is rejected if that record changes before the command is applied.
 	proposing      bool
@@ -128,7 +128,7 @@ func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
 }
 
 // ParseSigned parses the object that a client sent for a command of type t. It checks size and form. A bad signature is
-// reported later, by Store.Check. The error's kind is TooLarge or Invalid.
+// reported later, by Store.ValidateAndBuildProposal. The error's kind is TooLarge or Invalid.
 func ParseSigned(t CommandType, signedObject []byte) (registry.Signed, error) {
 	if t == ApprovalCommandType {
 		return parseApproval(signedObject)

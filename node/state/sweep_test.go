@@ -202,7 +202,7 @@ func TestAcceptanceFailsAsSoonAsPassportIsErased(t *testing.T) {
 	p := fx.createPassport(d)
 	fx.mustAccept(o, p.id, d.Digest)
 	last := fx.signAcceptance(o, p.id, d.Digest, false)
-	fx.mustSucceed(fx.submit(fx.store.Check(last, fx.now)))
+	fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(last, fx.now)))
 	fx.mustDeactivate(p)
 
 	fx.now += window + 1000
@@ -210,7 +210,7 @@ func TestAcceptanceFailsAsSoonAsPassportIsErased(t *testing.T) {
 	if fx.countRows(spaceAcceptance) == 0 {
 		t.Fatal("all acceptances are purged already: the test needs more rows")
 	}
-	fx.wantRefused(registry.Gone, errorOf(fx.submit(fx.store.Check(last, fx.now))))
+	fx.wantRefused(registry.Gone, errorOf(fx.submit(fx.store.ValidateAndBuildProposal(last, fx.now))))
 }
 
 // A holder's operation removes some disclosures, which later expire. A new policy then lengthens the recovery window, so the

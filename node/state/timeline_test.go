@@ -74,7 +74,7 @@ func TestFirstTimelineBeginsAtClusterVersion2(t *testing.T) {
 	if r := fx.mustApply(p, op); r.TimelineNumber != second.Number {
 		t.Errorf("a write has epoch %d, want %d", r.TimelineNumber, second.Number)
 	}
-	if _, known, err := fx.store.Check(op, fx.now); err != nil || known == nil || known.TimelineNumber != second.Number {
+	if _, known, err := fx.store.ValidateAndBuildProposal(op, fx.now); err != nil || known == nil || known.TimelineNumber != second.Number {
 		t.Errorf("known write: got %+v, %v, want epoch %d", known, err, second.Number)
 	}
 

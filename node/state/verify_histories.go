@@ -234,7 +234,7 @@ func (c *historyChecker) loadProvider(ctx context.Context, id registry.ID) {
 func (c *historyChecker) verify(ctx context.Context, id registry.ID, strands []registry.Disclosure) (*proof.Answer, error) {
 	b, err := c.wholeBundle(ctx, id, proof.Query{PolicyFrom: c.known[c.policyKey()].From(), Disclosures: strands})
 	switch {
-	case err != nil && registry.KindOf(err) != registry.Internal: // this happens, for example, if a passport has only just arrived
+	case err != nil && registry.KindOf(err) != registry.Internal: // no proof yet, as just after a move from another country
 		return nil, errUnchecked
 	case err != nil:
 		return nil, err

@@ -13,7 +13,7 @@ import (
 func (fx *fixture) logBadSignature(o registry.Signed) wire.Time {
 	fx.t.Helper()
 	fx.now += 1000
-	p, _, err := fx.store.Check(o, fx.now)
+	p, _, err := fx.store.ValidateAndBuildProposal(o, fx.now)
 	must(fx.t, err)
 
 	text := bytes.Clone(o.Bytes())

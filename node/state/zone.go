@@ -95,7 +95,7 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 		Text:     z.Text(),
 		Position: position,
 		Before:   last.After,
-		After:    merkle.Opening{Chain: last.After}.Next(leaf).Chain,
+		After:    merkle.Opening{Chain: last.After}.AfterLeaf(leaf).Chain,
 	}
 	if err := a.w.setRow(zoneKey(count), &next); err != nil {
 		return Result{}, err

@@ -37,7 +37,7 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 		err = n.advanceSeq(l)
 	}
 
-	*opening = opening.Next(l)
+	*opening = opening.AfterLeaf(l)
 	return err
 }
 

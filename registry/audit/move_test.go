@@ -16,7 +16,7 @@ import (
 func TestAuditRejectsInvalidMoveBetweenCountries(t *testing.T) {
 	t.Parallel()
 	const valid = "<nil>" // how a nil error is printed
-	types := map[byte]merkle.Type{
+	types := map[byte]merkle.LeafType{
 		'c': merkle.TypeCreate,
 		'u': merkle.TypeUpdate,
 		'r': merkle.TypeRecover,

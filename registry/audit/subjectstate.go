@@ -61,7 +61,7 @@ const (
 	zone
 )
 
-func classOf(t merkle.Type) class {
+func classOf(t merkle.LeafType) class {
 	switch {
 	case merkle.TypeCreate <= t && t <= merkle.TypeArrived, merkle.TypeActive <= t && t <= merkle.TypePending:
 		return record

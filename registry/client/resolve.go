@@ -171,7 +171,7 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 		held.retried = time.Since(b.began)+held.retryAfter <= c.options.Retry
 	case line.Status == http.StatusServiceUnavailable:
 		held.outage = failedCountry(line)
-		held.retried = held.outage != "" && c.outages.Failed(string(held.outage), line.ID, held.retryAfter)
+		held.retried = held.outage != "" && c.outages.RecordFailure(string(held.outage), line.ID, held.retryAfter)
 	}
 	return held
 }
@@ -195,7 +195,7 @@ func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 		if fresh && s.Withheld == "" {
 			c.outages.RecordSuccess(country, string(provider))
 		}
-		if s.Withheld == registry.CountryUnreachable && c.outages.Failed(country, string(provider), listretry.UnknownWait) {
+		if s.Withheld == registry.CountryUnreachable && c.outages.RecordFailure(country, string(provider), listretry.UnknownWait) {
 			awaited = provider
 		}
 	}

@@ -67,7 +67,7 @@ func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 }
 
 func stallTimer(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
-	return time.AfterFunc(d, func() { giveUp(stall.Error(d)) })
+	return time.AfterFunc(d, func() { giveUp(stall.UnresponsiveError(d)) })
 }
 
 // eachLine passes every non-empty response line to the callback. The function "next" reads a line, or as much of it as fits into
@@ -117,7 +117,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 
 // explainStall returns a timeout error if the stream was aborted for being idle. Otherwise it returns err.
 func explainStall(ctx context.Context, r call, err error) error {
-	if silent, ok := errors.AsType[stall.Error](context.Cause(ctx)); ok && err != nil {
+	if silent, ok := errors.AsType[stall.UnresponsiveError](context.Cause(ctx)); ok && err != nil {
 		return noAnswerf(cause.Timeout, "registry %s: %v", outbound.RedactURL(r.base), silent)
 	}
 	return err

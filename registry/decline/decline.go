@@ -15,8 +15,8 @@ import (
 
 const prefix = "declined at operation "
 
-// Reason returns the reason text for a status statement that declines an operation. The explanation is public, and may be empty.
-func Reason(declinedSeq uint64, explanation string) string {
+// FormatReason returns the reason text for a status statement that declines an operation. The explanation is public, and may be empty.
+func FormatReason(declinedSeq uint64, explanation string) string {
 	reason := prefix + strconv.FormatUint(declinedSeq, 10)
 	if explanation != "" {
 		reason += ": " + explanation

@@ -69,7 +69,7 @@ func BenchmarkUpdate(b *testing.B) {
 
 		for b.Loop() {
 			b.StopTimer()
-			size := f.m.Size() + batch
+			size := f.m.LogSize() + batch
 			changes := make([]Change, batch)
 			for i := range changes {
 				changes[i].Key = randomKey(r)
@@ -98,7 +98,7 @@ func BenchmarkUpdate(b *testing.B) {
 func BenchmarkBuildMap(b *testing.B) {
 	forEachSize(b, func(b *testing.B, f *benchMap) {
 		for b.Loop() {
-			if _, err := BuildMap(f.m.Size(), f.cursor(), nil); err != nil {
+			if _, err := BuildMap(f.m.LogSize(), f.cursor(), nil); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -119,7 +119,7 @@ func BenchmarkLoadMap(b *testing.B) {
 			b.StartTimer()
 
 			var err error
-			if m, err = LoadMap(f.m.Size(), next); err != nil {
+			if m, err = LoadMap(f.m.LogSize(), next); err != nil {
 				b.Fatal(err)
 			}
 		}

@@ -35,7 +35,7 @@ func Example() {
 	registryLog, _ := merkle.Log{}.Append(leaf)
 
 	// The map has an opening for each subject: a summary of its leaves in the log.
-	opening := merkle.Opening{}.Next(leaf)
+	opening := merkle.Opening{}.AfterLeaf(leaf)
 	changes := []merkle.Change{{Key: passport, Opening: opening}}
 	m, err := merkle.Map{}.Update(registryLog.Size(), changes, rows{}, nil)
 	if err != nil {

@@ -106,7 +106,7 @@ type malformed struct {
 func malformedTrees() (all []malformed) {
 	k := Key{0: 0x55}
 	o := Opening{Count: 1, Status: Active}
-	value := o.Value()
+	value := o.ValueHash()
 	sibling := Hash{1}
 
 	// From the root to a leaf, the indexes of the branching bits must increase. In these trees they do not.
@@ -134,7 +134,7 @@ func malformedTrees() (all []malformed) {
 
 	// The last tree contains a subject whose leaf count is 0.
 	o.Count = 0
-	value = o.Value()
+	value = o.ValueHash()
 	return append(all, malformed{forgery{"a count of 0", k, o.append([]byte{proofPresent})}, leafOf(&k, &value)})
 }
 

@@ -13,39 +13,39 @@ import (
 // Hash is a SHA-256 hash. Its String method uses base64, as checkpoints do.
 type Hash = tlog.Hash
 
-// Type is the kind of change that a log entry records.
-type Type uint8
+// LeafType is the kind of change that a log entry records.
+type LeafType uint8
 
 // The leaf types. The numbers match registry.EntryType.
 const (
-	TypeCreate     Type = 1
-	TypeUpdate     Type = 2
-	TypeRecover    Type = 3
-	TypeDeactivate Type = 4
-	TypeErase      Type = 5
-	TypeTransfer   Type = 6
-	TypeMoved      Type = 7
-	TypeArrived    Type = 8
+	TypeCreate     LeafType = 1
+	TypeUpdate     LeafType = 2
+	TypeRecover    LeafType = 3
+	TypeDeactivate LeafType = 4
+	TypeErase      LeafType = 5
+	TypeTransfer   LeafType = 6
+	TypeMoved      LeafType = 7
+	TypeArrived    LeafType = 8
 
-	TypeActive    Type = 16 // types 16 to 19 set an organisation's status
-	TypeSuspended Type = 17
-	TypeRevoked   Type = 18
-	TypePending   Type = 19
+	TypeActive    LeafType = 16 // types 16 to 19 set an organisation's status
+	TypeSuspended LeafType = 17
+	TypeRevoked   LeafType = 18
+	TypePending   LeafType = 19
 
-	TypeAccepted  Type = 32 // types 32 and 33 set a strand's status
-	TypeWithdrawn Type = 33
+	TypeAccepted  LeafType = 32 // types 32 and 33 set a strand's status
+	TypeWithdrawn LeafType = 33
 
-	TypeCredentialValid     Type = 48
-	TypeCredentialSuspended Type = 49
-	TypeCredentialRevoked   Type = 50
+	TypeCredentialValid     LeafType = 48
+	TypeCredentialSuspended LeafType = 49
+	TypeCredentialRevoked   LeafType = 50
 
-	TypePolicy Type = 64
-	TypeZone   Type = 65
+	TypePolicy LeafType = 64
+	TypeZone   LeafType = 65
 
-	TypeSeal Type = 255
+	TypeSeal LeafType = 255
 )
 
-func (t Type) known() bool {
+func (t LeafType) known() bool {
 	switch {
 	case TypeCreate <= t && t <= TypeArrived, TypeActive <= t && t <= TypePending, t == TypeAccepted, t == TypeWithdrawn,
 		TypeCredentialValid <= t && t <= TypeCredentialRevoked, t == TypePolicy, t == TypeZone, t == TypeSeal:
@@ -74,7 +74,7 @@ type Leaf struct{ b [LeafSize]byte }
 
 // NewLeaf returns the leaf for a log entry other than a seal. unixMillis is the registry time. The
 // commitment is SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
-func NewLeaf(t Type, subject Key, seq uint64, unixMillis int64, commitment [32]byte) (Leaf, error) {
+func NewLeaf(t LeafType, subject Key, seq uint64, unixMillis int64, commitment [32]byte) (Leaf, error) {
 	if t == TypeSeal {
 		return Leaf{}, errorf(Invalid,
 			"internal error: the log entry has type %d, which is reserved for seals and cannot record a change",
@@ -88,7 +88,7 @@ func NewSeal(mapRoot Hash, timeline uint64, unixMillis int64) (Leaf, error) {
 	return newLeaf(TypeSeal, Key(mapRoot), timeline, unixMillis, [32]byte{})
 }
 
-func newLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (l Leaf, err error) {
+func newLeaf(t LeafType, subject Key, seq uint64, time int64, commitment [32]byte) (l Leaf, err error) {
 	l.b[0] = leafVersion
 	l.b[atType] = byte(t)
 	copy(l.b[atSubject:], subject[:])
@@ -123,7 +123,7 @@ func ParseLeaf(b []byte) (Leaf, error) {
 // Bytes returns the 82 bytes of the leaf.
 func (l Leaf) Bytes() []byte { return l.b[:] }
 
-func (l Leaf) Type() Type { return Type(l.b[atType]) }
+func (l Leaf) Type() LeafType { return LeafType(l.b[atType]) }
 
 // Subject returns the map key of the subject that the leaf changes. A seal has no subject: see AsSeal.
 func (l Leaf) Subject() Key { return Key(l.b[atSubject:]) }

@@ -20,7 +20,7 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 	}
 
 	// The types 0 and 9 do not exist, and a seal is made with NewSeal.
-	for _, typ := range []Type{0, TypeSeal, 9} {
+	for _, typ := range []LeafType{0, TypeSeal, 9} {
 		_, err := NewLeaf(typ, Key{}, 0, 0, [32]byte{})
 		wantKind(t, err, Invalid)
 	}
@@ -33,27 +33,27 @@ func TestMalformedLeafIsRefused(t *testing.T) {
 func TestStatusIsDerivedFromLeafTypes(t *testing.T) {
 	t.Parallel()
 	cases := []struct {
-		types []Type
-		want  Status
+		types []LeafType
+		want  SubjectStatus
 	}{
 		{nil, 0},
-		{[]Type{TypeCreate}, Active},
-		{[]Type{TypeCreate, TypeDeactivate}, Deactivated},
-		{[]Type{TypeCreate, TypeDeactivate, TypeRecover}, Active},
-		{[]Type{TypeCreate, TypeDeactivate, TypeErase}, Erased},
-		{[]Type{TypeCreate, TypeTransfer}, Active},
-		{[]Type{TypeCreate, TypeTransfer, TypeMoved}, Moved},
-		{[]Type{TypeCreate, TypeTransfer, TypeMoved, TypeArrived}, Active},
+		{[]LeafType{TypeCreate}, Active},
+		{[]LeafType{TypeCreate, TypeDeactivate}, Deactivated},
+		{[]LeafType{TypeCreate, TypeDeactivate, TypeRecover}, Active},
+		{[]LeafType{TypeCreate, TypeDeactivate, TypeErase}, Erased},
+		{[]LeafType{TypeCreate, TypeTransfer}, Active},
+		{[]LeafType{TypeCreate, TypeTransfer, TypeMoved}, Moved},
+		{[]LeafType{TypeCreate, TypeTransfer, TypeMoved, TypeArrived}, Active},
 		// An organisation's status combines its accreditation with the status of its record.
-		{[]Type{TypeCreate, TypeActive}, OrgActive | Active},
-		{[]Type{TypeCreate, TypeActive, TypeUpdate, TypePending}, OrgPending | Active},
-		{[]Type{TypeCreate, TypeActive, TypeSuspended}, OrgSuspended | Active},
-		{[]Type{TypeCreate, TypeActive, TypeRevoked, TypeDeactivate}, OrgRevoked | Deactivated},
+		{[]LeafType{TypeCreate, TypeActive}, OrgActive | Active},
+		{[]LeafType{TypeCreate, TypeActive, TypeUpdate, TypePending}, OrgPending | Active},
+		{[]LeafType{TypeCreate, TypeActive, TypeSuspended}, OrgSuspended | Active},
+		{[]LeafType{TypeCreate, TypeActive, TypeRevoked, TypeDeactivate}, OrgRevoked | Deactivated},
 		// For subjects other than records, the status is the last leaf's type number.
-		{[]Type{TypeAccepted, TypeWithdrawn}, 33},
-		{[]Type{TypeCredentialValid, TypeCredentialRevoked}, 50},
-		{[]Type{TypePolicy}, 64},
-		{[]Type{TypeZone}, 65},
+		{[]LeafType{TypeAccepted, TypeWithdrawn}, 33},
+		{[]LeafType{TypeCredentialValid, TypeCredentialRevoked}, 50},
+		{[]LeafType{TypePolicy}, 64},
+		{[]LeafType{TypeZone}, 65},
 	}
 
 	for _, c := range cases {
@@ -63,7 +63,7 @@ func TestStatusIsDerivedFromLeafTypes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			o = o.Next(l)
+			o = o.AfterLeaf(l)
 		}
 
 		if o.Status != c.want || o.Count != uint64(len(c.types)) {
@@ -83,19 +83,19 @@ func TestUnneededRowVersionsAreDropped(t *testing.T) {
 	row = row.WithOpening(30, opening(3), 15, 25)
 
 	for size, want := range map[int64]uint64{9: 0, 15: 1, 25: 2, 30: 3, 99: 3} {
-		if got := row.At(size).Count; got != want {
+		if got := row.OpeningAt(size).Count; got != want {
 			t.Errorf("at size %d: count %d, want %d", size, got, want)
 		}
 	}
 
-	if got := (Row{}).WithOpening(10, opening(1)).WithOpening(20, opening(2), 19).At(19).Count; got != 1 {
+	if got := (Row{}).WithOpening(10, opening(1)).WithOpening(20, opening(2), 19).OpeningAt(19).Count; got != 1 {
 		t.Errorf("just before the second version: count %d, want 1", got)
 	}
 
 	// Sizes 30 and 35 both read the third version, so the first two are dropped.
 	row = row.WithOpening(40, opening(4), 30, 35)
-	if len(row) != 2*versionSize || row.At(35).Count != 3 {
-		t.Errorf("%d bytes, count %d at 35, want two versions", len(row), row.At(35).Count)
+	if len(row) != 2*versionSize || row.OpeningAt(35).Count != 3 {
+		t.Errorf("%d bytes, count %d at 35, want two versions", len(row), row.OpeningAt(35).Count)
 	}
 
 	// No older size must stay readable, so only the new version remains.
@@ -138,7 +138,7 @@ func TestPackageCommentExampleIsCorrect(t *testing.T) {
 	for _, c := range changesOf(contents) {
 		s := subjectOf(c.Key, c.Opening)
 		line("%s  %-5d  %-8d  %s  %s  %s", short(c.Key), c.Opening.Count, c.Opening.Status, short(c.Opening.Chain),
-			short(c.Opening.Value()), short(s.leaf))
+			short(c.Opening.ValueHash()), short(s.leaf))
 	}
 
 	line("root of the map, an inner node at bit %d        %s",

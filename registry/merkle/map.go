@@ -43,8 +43,8 @@ type Change struct {
 	Opening Opening
 }
 
-// Size returns the log size that the map corresponds to.
-func (m Map) Size() int64 { return m.size }
+// LogSize returns the log size that the map corresponds to.
+func (m Map) LogSize() int64 { return m.size }
 
 // Root returns the map's root hash, which depends only on the openings in the map.
 func (m Map) Root() Hash { return m.top.hash }
@@ -76,7 +76,7 @@ func (m Map) BucketRange(k Key) (first, last Key) {
 // from its opening in m. Each subject must appear once, in ascending key order. The rows must still contain the openings that m
 // uses, and may already contain the changes. If save is not nil, Update calls it for each bucket that changed.
 //
-// The new size may be smaller than m's. The openings are then those that [Row.At] returns for that size. A node passes a smaller
+// The new size may be smaller than m's. The openings are then those that [Row.OpeningAt] returns for that size. A node passes a smaller
 // size at startup, to roll the newest map back to the published one.
 //
 // The error's kind is Invalid if the changes are not sorted, and Damaged if the rows do not match m.

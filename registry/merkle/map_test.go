@@ -31,10 +31,10 @@ func TestMapMatchesReferenceModel(t *testing.T) {
 			batch := map[Key]Opening{}
 			for range rapid.IntRange(0, 40).Draw(t, "changes") {
 				k := clusteredKeys.Draw(t, "key")
-				batch[k] = Opening{current[k].Count + 1, Status(rapid.Byte().Draw(t, "status")), Hash(k)}
+				batch[k] = Opening{current[k].Count + 1, SubjectStatus(rapid.Byte().Draw(t, "status")), Hash(k)}
 			}
 
-			size := m.Size() + 1 + int64(len(batch))
+			size := m.LogSize() + 1 + int64(len(batch))
 			changes := changesOf(batch)
 			next, err := m.Update(size, changes, store.cursor(), store.save)
 			if err != nil {
@@ -42,7 +42,7 @@ func TestMapMatchesReferenceModel(t *testing.T) {
 			}
 			checkBucketRanges(t, m, next, changes, store)
 			m = next
-			store.write(size, changes, published.Size())
+			store.write(size, changes, published.LogSize())
 			maps.Copy(current, batch)
 			checkMap(t, m, current, store)
 
@@ -76,7 +76,7 @@ func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStor
 		}
 	}
 
-	got, err := m.Update(next.Size(), changes, fetched.cursor(), nil)
+	got, err := m.Update(next.LogSize(), changes, fetched.cursor(), nil)
 	if err != nil || got.Root() != next.Root() {
 		t.Fatalf("the fetched rows give the root %x, %v, want %x", got.Root(), err, next.Root())
 	}
@@ -95,7 +95,7 @@ func changesOf(contents map[Key]Opening) []Change {
 func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 	t.Helper()
 	if got, want := m.Root(), referenceRoot(contents); got != want {
-		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.Size(), got[:], want[:])
+		t.Fatalf("%d subjects at size %d have the root %x, want %x", len(contents), m.LogSize(), got[:], want[:])
 	}
 
 	// Prove up to eight subjects, and keys that differ from them in one bit.
@@ -121,7 +121,7 @@ func checkMap(t rapid.TB, m Map, contents map[Key]Opening, store *memStore) {
 // checks that BuildMap produces the same buckets.
 func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	t.Helper()
-	loaded, err := LoadMap(m.Size(), store.load())
+	loaded, err := LoadMap(m.LogSize(), store.load())
 	if err != nil || loaded.Root() != m.Root() {
 		t.Fatalf("loaded %x, %v, want %x", loaded.Root(), err, m.Root())
 	}
@@ -129,19 +129,19 @@ func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	// Undoing the changes since the published size must give the published root.
 	var changes []Change
 	for k, row, _ := store.cursor().Seek(Key{}); row != nil; k, row, _ = rowAfter(store, k) {
-		if o := row.At(published.Size()); o != row.At(m.Size()) {
+		if o := row.OpeningAt(published.LogSize()); o != row.OpeningAt(m.LogSize()) {
 			changes = append(changes, Change{k, o})
 		}
 	}
 
-	back, err := loaded.Update(published.Size(), changes, store.cursor(), nil)
+	back, err := loaded.Update(published.LogSize(), changes, store.cursor(), nil)
 	if err != nil || back.Root() != published.Root() {
 		t.Fatalf("went back to %x, %v, want %x", back.Root(), err, published.Root())
 	}
 
 	// Building the map from the rows alone must give the same root and buckets.
 	again := newMemStore(3)
-	built, err := BuildMap(m.Size(), store.cursor(), again.save)
+	built, err := BuildMap(m.LogSize(), store.cursor(), again.save)
 	if err != nil || built.Root() != m.Root() || !maps.Equal(again.buckets, store.buckets) {
 		t.Fatalf("built %x with %d buckets, %v, want %x with %d",
 			built.Root(), len(again.buckets), err, m.Root(), len(store.buckets))
@@ -175,7 +175,7 @@ func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 
 		for changes := range slices.Chunk(all, batch) {
 			sorted(changes)
-			size := m.Size() + int64(len(changes))
+			size := m.LogSize() + int64(len(changes))
 			var err error
 			if m, err = m.Update(size, changes, store.cursor(), store.save); err != nil {
 				t.Fatal(err)

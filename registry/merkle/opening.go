@@ -5,39 +5,39 @@ import (
 	"encoding/binary"
 )
 
-// Status is a subject's state after all its leaves. For a record, the low four bits are Active, Deactivated, Erased or Moved. For
+// SubjectStatus is a subject's state after all its leaves. For a record, the low four bits are Active, Deactivated, Erased or Moved. For
 // an organisation's record, the high four bits are also one of the Org values. The status of any other subject is the Type of its
 // last leaf.
-type Status uint8
+type SubjectStatus uint8
 
 // A record's statuses, and the accreditation statuses that are combined with them for an organisation.
 const (
-	Active      Status = 1
-	Deactivated Status = 2
-	Erased      Status = 3
-	Moved       Status = 4
+	Active      SubjectStatus = 1
+	Deactivated SubjectStatus = 2
+	Erased      SubjectStatus = 3
+	Moved       SubjectStatus = 4
 
-	OrgPending   Status = 1 << 4
-	OrgActive    Status = 2 << 4
-	OrgSuspended Status = 3 << 4
-	OrgRevoked   Status = 4 << 4
+	OrgPending   SubjectStatus = 1 << 4
+	OrgActive    SubjectStatus = 2 << 4
+	OrgSuspended SubjectStatus = 3 << 4
+	OrgRevoked   SubjectStatus = 4 << 4
 )
 
 const (
-	recordBits Status = 0x0f
-	orgBits    Status = 0xf0
+	recordBits SubjectStatus = 0x0f
+	orgBits    SubjectStatus = 0xf0
 )
 
 // Record returns the record's part of the status: Active, Deactivated, Erased, Moved, or 0. The result is meaningless for a
 // subject that is not a record.
-func (s Status) Record() Status { return s & recordBits }
+func (s SubjectStatus) Record() SubjectStatus { return s & recordBits }
 
 // AccreditationPart returns the accreditation part of the status: one of the Org values, or 0. The result is meaningless for a
 // subject that is not a record.
-func (s Status) AccreditationPart() Status { return s & orgBits }
+func (s SubjectStatus) AccreditationPart() SubjectStatus { return s & orgBits }
 
 // after returns the status after a leaf of this type.
-func (s Status) after(t Type) Status {
+func (s SubjectStatus) after(t LeafType) SubjectStatus {
 	switch t {
 	case TypeCreate, TypeUpdate, TypeRecover, TypeTransfer, TypeArrived:
 		// TypeTransfer leaves the passport active until it has moved, because a transfer can still be undone.
@@ -57,7 +57,7 @@ func (s Status) after(t Type) Status {
 	case TypeRevoked:
 		return s&recordBits | OrgRevoked
 	default:
-		return Status(t)
+		return SubjectStatus(t)
 	}
 }
 
@@ -65,24 +65,24 @@ func (s Status) after(t Type) Status {
 // and is not in the map.
 type Opening struct {
 	Count  uint64 // how many leaves the subject has
-	Status Status
+	Status SubjectStatus
 	Chain  Hash // hash chain over the subject's leaves, in log order
 }
 
 // openingSize is the length of an encoded opening: count 8 ‖ status 1 ‖ chain 32.
 const openingSize = 8 + 1 + 32
 
-// Next returns the subject's opening after one more leaf. The leaf must not be a seal. Next does not check whether the registry's
+// AfterLeaf returns the subject's opening after one more leaf. The leaf must not be a seal. Next does not check whether the registry's
 // rules allow the leaf.
-func (o Opening) Next(l Leaf) Opening {
+func (o Opening) AfterLeaf(l Leaf) Opening {
 	var b [32 + LeafSize]byte
 	copy(b[:], o.Chain[:])
 	copy(b[32:], l.b[:])
 	return Opening{o.Count + 1, o.Status.after(l.Type()), sha256.Sum256(b[:])}
 }
 
-// Value returns the subject's value in the map: SHA-256(1 ‖ opening).
-func (o Opening) Value() Hash {
+// ValueHash returns the subject's value in the map: SHA-256(1 ‖ opening).
+func (o Opening) ValueHash() Hash {
 	var b [1 + openingSize]byte
 	b[0] = 1
 	o.append(b[:1])
@@ -97,5 +97,5 @@ func (o Opening) append(b []byte) []byte {
 
 // openingOf decodes the first openingSize bytes of b.
 func openingOf(b []byte) Opening {
-	return Opening{binary.BigEndian.Uint64(b), Status(b[8]), Hash(b[9:])}
+	return Opening{binary.BigEndian.Uint64(b), SubjectStatus(b[8]), Hash(b[9:])}
 }

@@ -60,7 +60,7 @@ func (s *subject) proofHead(k Key) []byte {
 	if s.key == k {
 		return s.opening.append([]byte{proofPresent})
 	}
-	value := s.opening.Value()
+	value := s.opening.ValueHash()
 	absent := append([]byte{proofAbsent}, s.key[:]...)
 	return append(absent, value[:]...)
 }
@@ -88,7 +88,7 @@ func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
 		if o.Count == 0 {
 			return Opening{}, errorf(Invalid, "the Merkle map proof is invalid: it shows an item that has no log entries")
 		}
-		if err := checkPath(rest[openingSize:], root, k, k, o.Value()); err != nil {
+		if err := checkPath(rest[openingSize:], root, k, k, o.ValueHash()); err != nil {
 			return Opening{}, err
 		}
 		return o, nil

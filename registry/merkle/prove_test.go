@@ -92,7 +92,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			value := o.Value()
+			value := o.ValueHash()
 			forged := append([]byte{proofAbsent}, k[:]...)
 			forged = append(forged, value[:]...)
 			forged = append(forged, proof[pathStart(proof):]...)

@@ -11,7 +11,7 @@ import (
 // definitions must agree.
 func TestLeafTypesAndKeysAgreeWithRegistry(t *testing.T) {
 	t.Parallel()
-	cases := map[merkle.Type]registry.EntryType{
+	cases := map[merkle.LeafType]registry.EntryType{
 		merkle.TypeCreate:     registry.EntryCreate,
 		merkle.TypeUpdate:     registry.EntryUpdate,
 		merkle.TypeRecover:    registry.EntryRecover,

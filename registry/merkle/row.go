@@ -9,9 +9,9 @@ type Row []byte
 
 const versionSize = 8 + openingSize
 
-// At returns the subject's opening in the map of the first logSize leaves. The result is the zero Opening if the subject had no
+// OpeningAt returns the subject's opening in the map of the first logSize leaves. The result is the zero Opening if the subject had no
 // leaf yet. The row must still hold the version for logSize: see WithOpening.
-func (r Row) At(logSize int64) Opening {
+func (r Row) OpeningAt(logSize int64) Opening {
 	for ; len(r) >= versionSize; r = r[versionSize:] {
 		if r.size() <= logSize {
 			return openingOf(r[8:])

@@ -9,7 +9,7 @@ type subject struct {
 }
 
 func subjectOf(k Key, o Opening) subject {
-	value := o.Value()
+	value := o.ValueHash()
 	return subject{k, o, leafOf(&k, &value)}
 }
 
@@ -68,7 +68,7 @@ func (s *source) add(k Key, o Opening) {
 }
 
 func (s *source) addRow(k Key, row Row) error {
-	s.add(k, row.At(s.size))
+	s.add(k, row.OpeningAt(s.size))
 	return row.check(k)
 }
 

@@ -43,7 +43,7 @@ type subjectVector struct {
 }
 
 type leafVector struct {
-	Type       Type     `json:"type"`
+	Type       LeafType `json:"type"`
 	Subject    hexBytes `json:"subject"`
 	Seq        uint64   `json:"seq"`
 	Time       int64    `json:"time"`
@@ -65,11 +65,11 @@ type logVector struct {
 }
 
 type openingVector struct {
-	Key    hexBytes `json:"key"` // the subject's key
-	Count  uint64   `json:"count"`
-	Status Status   `json:"standing"`
-	Chain  hexBytes `json:"chain"`
-	Value  hexBytes `json:"value"`
+	Key    hexBytes      `json:"key"` // the subject's key
+	Count  uint64        `json:"count"`
+	Status SubjectStatus `json:"standing"`
+	Chain  hexBytes      `json:"chain"`
+	Value  hexBytes      `json:"value"`
 }
 
 type mapVector struct {
@@ -101,7 +101,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 
 	const start = 1795000000000
 	var leaves []Leaf
-	add := func(t Type, k Key, seq uint64) {
+	add := func(t LeafType, k Key, seq uint64) {
 		n := len(leaves)
 		l, err := NewLeaf(t, k, seq, start+int64(n), sum([]byte(fmt.Sprint("signed object ", n))))
 		if err != nil {
@@ -141,7 +141,7 @@ func openings(leaves []Leaf) map[Key]Opening {
 	contents := map[Key]Opening{}
 	for _, l := range leaves {
 		if l.Type() != TypeSeal {
-			contents[l.Subject()] = contents[l.Subject()].Next(l)
+			contents[l.Subject()] = contents[l.Subject()].AfterLeaf(l)
 		}
 	}
 	return contents
@@ -247,7 +247,7 @@ func hexOf(hashes []Hash) []hexBytes {
 func openingVectors(contents map[Key]Opening) []openingVector {
 	all := []openingVector{}
 	for _, c := range changesOf(contents) {
-		value := c.Opening.Value()
+		value := c.Opening.ValueHash()
 		all = append(all, openingVector{c.Key[:], c.Opening.Count, c.Opening.Status, c.Opening.Chain[:], value[:]})
 	}
 	return all

@@ -135,7 +135,7 @@ func (m *InMemoryMap[T]) Root() Hash {
 func (m *InMemoryMap[T]) hash(l link) Hash {
 	if l < 0 {
 		e := m.subjects.at(^l)
-		value := e.opening.Value()
+		value := e.opening.ValueHash()
 		return leafOf(&e.key, &value)
 	}
 	b := m.nodes.at(l)

@@ -61,7 +61,7 @@ func (q *verifyArgs) claimAbsence(other merkle.Key) {
 	q.prove(q.alice)
 	opening := q.subject(other).opening
 	path := q.mapProof(other)[1+len(openingBytes(opening)):]
-	value := opening.Value()
+	value := opening.ValueHash()
 
 	q.b.Record.Entries = nil
 	q.b.Record.Map = slices.Concat([]byte{formAbsent}, other[:], value[:], path)
@@ -83,7 +83,7 @@ type pathStep struct {
 // and builds the bundle.
 func (q *verifyArgs) proveInForgedMap(o merkle.Opening, path ...pathStep) {
 	k := recordKey(q.alice)
-	value := o.Value()
+	value := o.ValueHash()
 	hash := sha256.Sum256(slices.Concat([]byte{2}, k[:], value[:]))
 	for _, step := range slices.Backward(path) {
 		halves := slices.Concat(hash[:], step.aside[:])

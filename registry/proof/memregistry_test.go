@@ -105,14 +105,14 @@ func (reg *memRegistry) subject(k merkle.Key) *subjectState {
 }
 
 // appendLeaf appends a leaf, and returns its salt.
-func (reg *memRegistry) appendLeaf(t merkle.Type, k merkle.Key, seq uint64, jws string) Bytes32 {
+func (reg *memRegistry) appendLeaf(t merkle.LeafType, k merkle.Key, seq uint64, jws string) Bytes32 {
 	salt := sha256.Sum256(fmt.Append(nil, "salt ", reg.log.Size()))
 	leaf, err := merkle.NewLeaf(t, k, seq, int64(reg.now), sha256.Sum256(append(salt[:], jws...)))
 	check(reg, err)
 	reg.append(leaf)
 	s := reg.subject(k)
 	s.before = s.opening
-	s.opening = s.opening.Next(leaf)
+	s.opening = s.opening.AfterLeaf(leaf)
 	return salt
 }
 
@@ -364,7 +364,7 @@ func (reg *memRegistry) policyHistory() *History {
 }
 
 // logEntry appends text to a subject's log without validating it.
-func (reg *memRegistry) logEntry(t merkle.Type, k merkle.Key, seq uint64, text string) {
+func (reg *memRegistry) logEntry(t merkle.LeafType, k merkle.Key, seq uint64, text string) {
 	s := reg.subject(k)
 	s.entries = append(s.entries, Entry{Time: reg.now, JWS: text, Salt: reg.appendLeaf(t, k, seq, text)})
 	reg.tick()

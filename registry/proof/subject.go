@@ -165,7 +165,7 @@ func (s *Subject) Policy() *registry.Policy {
 }
 
 // add extends the subject's opening with the leaf for e.
-func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
+func (s *Subject) add(t merkle.LeafType, seq uint64, e *Entry, salt Bytes32) error {
 	leaf, err := leafOf(t, s.Key, seq, e, salt)
 	if err != nil {
 		return err
@@ -174,27 +174,27 @@ func (s *Subject) add(t merkle.Type, seq uint64, e *Entry, salt Bytes32) error {
 	if s.Opening.Count > 0 {
 		s.chains = append(s.chains, s.Opening.Chain)
 	}
-	s.Opening = s.Opening.Next(leaf)
+	s.Opening = s.Opening.AfterLeaf(leaf)
 	return nil
 }
 
 // endsIn reports whether e is the subject's last entry, given the hash chain of the preceding entries.
-func (s *Subject) endsIn(t merkle.Type, e *Entry, chain Bytes32) bool {
+func (s *Subject) endsIn(t merkle.LeafType, e *Entry, chain Bytes32) bool {
 	before := merkle.Opening{Count: s.Opening.Count - 1, Chain: merkle.Hash(chain)}
 	leaf, err := leafOf(t, s.Key, before.Count, e, e.Salt)
-	return err == nil && before.Next(leaf) == s.Opening
+	return err == nil && before.AfterLeaf(leaf) == s.Opening
 }
 
-func leafOf(t merkle.Type, k merkle.Key, seq uint64, e *Entry, salt Bytes32) (merkle.Leaf, error) {
+func leafOf(t merkle.LeafType, k merkle.Key, seq uint64, e *Entry, salt Bytes32) (merkle.Leaf, error) {
 	return merkle.NewLeaf(t, k, seq, int64(e.Time), sha256.Sum256(append(salt[:], e.JWS...)))
 }
 
-var actTypes = map[registry.Act]merkle.Type{
+var actTypes = map[registry.Act]merkle.LeafType{
 	registry.Create: merkle.TypeCreate, registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
 	registry.Deactivate: merkle.TypeDeactivate, registry.Erase: merkle.TypeErase, registry.Transfer: merkle.TypeTransfer,
 }
 
-var orgStatusTypes = map[registry.OrgStatus]merkle.Type{
+var orgStatusTypes = map[registry.OrgStatus]merkle.LeafType{
 	registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
 	registry.OrgRevoked: merkle.TypeRevoked, registry.OrgPending: merkle.TypePending,
 }

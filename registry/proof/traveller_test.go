@@ -30,7 +30,7 @@ func (t *traveller) next(act registry.Act) registry.Content {
 		Record: passport([]string{"safe", "new phone"})}
 }
 
-func (t *traveller) log(kind merkle.Type, text string) {
+func (t *traveller) log(kind merkle.LeafType, text string) {
 	q := t.q
 	q.logEntry(kind, recordKey(q.alice), t.last.Seq, text)
 	q.prove(q.alice)

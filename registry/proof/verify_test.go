@@ -129,7 +129,7 @@ func TestBundleCanProveThatPassportWasErased(t *testing.T) {
 func TestStrandCanBeProvedByMapKey(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
-	for text, want := range map[string]merkle.Status{s.strand.Text: merkle.Status(merkle.TypeAccepted), "another": 0} {
+	for text, want := range map[string]merkle.SubjectStatus{s.strand.Text: merkle.SubjectStatus(merkle.TypeAccepted), "another": 0} {
 		k := merkle.StrandKey(string(s.alice), text)
 		a := s.verify(&Bundle{V: 1, Log: s.proof, Seal: s.seal, Subject: &Lookup{Key: Bytes32(k), Map: s.mapProof(k)}}, nil)
 

@@ -28,9 +28,9 @@ func LacksHistory(record *proof.Subject) bool {
 	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
 }
 
-// Check compares the mark with the record's current state, and returns what must still be signed again. The argument "record"
+// RepairsNeededFor compares the mark with the record's current state, and returns what must still be signed again. The argument "record"
 // must have been proved in a later timeline of the same country. LacksHistory(record) must be false.
-func (m Mark) Check(record *proof.Subject) NeededRepairs {
+func (m Mark) RepairsNeededFor(record *proof.Subject) NeededRepairs {
 	was := m.Status.Record()
 	switch {
 	case record.Extends(m.Opening):

@@ -18,7 +18,7 @@ func keyOf(name string) jws.PrivateKey { return testkit.SeededKey(testkit.KeySee
 
 // withKeys returns a copy of the provider's record with the named rotation keys, strongest first.
 func withKeys(r *rogue.Registry, names ...string) *registry.Record {
-	record := r.Head(r.Vault).Record.Clone()
+	record := r.HeadOperation(r.Vault).Record.Clone()
 	record.Rotation = nil
 	for _, name := range names {
 		record.Rotation = append(record.Rotation, keyOf(name).Public().Multikey())
@@ -34,11 +34,11 @@ func play(t *testing.T, r *rogue.Registry, changes string) {
 		switch action {
 		case "":
 		case "updates":
-			r.Submit(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Update, Record: r.Head(r.Vault).Record})
+			r.SignAndAppendOperation(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Update, Record: r.HeadOperation(r.Vault).Record})
 		case "removes phone":
-			r.Submit(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Update, Record: withKeys(r, "sheet", "laptop")})
+			r.SignAndAppendOperation(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Update, Record: withKeys(r, "sheet", "laptop")})
 		case "deactivates":
-			r.Submit(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Deactivate})
+			r.SignAndAppendOperation(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Deactivate})
 		case "suspends":
 			r.Accredit(r.Vault, registry.OrgSuspended, 1)
 		case "revokes":
@@ -63,7 +63,7 @@ func proveProvider(t *testing.T, r *rogue.Registry) (*proof.Subject, proof.Check
 
 func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
 	backup := rogue.New()
-	backup.Change(backup.Vault, withKeys(backup, "sheet", "laptop", "phone"))
+	backup.UpdateOrDeactivate(backup.Vault, withKeys(backup, "sheet", "laptop", "phone"))
 
 	for _, test := range []struct {
 		lost, after string
@@ -93,7 +93,7 @@ func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
 			play(t, restored, test.after)
 			record, _ := proveProvider(t, restored)
 
-			got := rogue.Must(ParseMark(stored)).Check(record)
+			got := rogue.Must(ParseMark(stored)).RepairsNeededFor(record)
 			if got.IsEmpty() != (test.want == "") || !strings.Contains(got.String(), test.want) {
 				t.Errorf("got %q, want %q", got, test.want)
 			}

@@ -2,7 +2,7 @@
 // has signed the change again. Resolvers, gates and the command-line wallet share this rule.
 //
 // A client stores a Mark for each record that it has verified. When the client gets a proof from a later timeline, it calls
-// Mark.Check.
+// Mark.RepairsNeededFor.
 package repair
 
 import (

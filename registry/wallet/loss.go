@@ -49,7 +49,7 @@ func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 	}
 
 	l := &Loss{Before: before.Record(id).History(), Now: t.Answer.Record(id).History(), id: id, kept: t.Kept}
-	l.needs = repair.MarkOf(before.Record(id), before.Checkpoint).Check(t.Answer.Record(id))
+	l.needs = repair.MarkOf(before.Record(id), before.Checkpoint).RepairsNeededFor(t.Answer.Record(id))
 	l.strands, _ = w.Dir.Strands(id) // a damaged strand file must not block the removal of a stolen key
 	for _, s := range before.Strands {
 		l.strands = append(l.strands, s.Disclosure)
@@ -160,7 +160,7 @@ func (d Dir) CheckAcceptedLoss(id registry.ID, currentProof *proof.Answer) error
 		return nil
 	}
 
-	needs := repair.MarkOf(before.Record(id), before.Checkpoint).Check(currentProof.Record(id))
+	needs := repair.MarkOf(before.Record(id), before.Checkpoint).RepairsNeededFor(currentProof.Record(id))
 	if needs.Owner == "" {
 		return nil
 	}

@@ -78,7 +78,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 	path := Path(inv.dir, "decoys", string(draft.ID.Create())+".json")
 	kept := knownDecoys{}
 	if inv.dir != "" {
-		if err := Read(path, &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := ReadJSON(path, &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
@@ -105,7 +105,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 	}
 
 	if inv.dir != "" {
-		_ = Write(path, knownDecoys{FileFormatVersion, decoys}) // if this fails, the holder is asked again next time
+		_ = WriteJSON(path, knownDecoys{FileFormatVersion, decoys}) // if this fails, the holder is asked again next time
 	}
 	return decoys, nil
 }

@@ -153,16 +153,16 @@ func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) error {
 	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: FileFormatVersion}
-	err := Read(path, &s)
+	err := ReadJSON(path, &s)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		err = Write(path, s)
+		err = WriteJSON(path, s)
 	}
 	if err != nil {
 		return errors.Join(change(new(checkState), false), err)
 	}
 	err = change(&s, true)
 	s.V = FileFormatVersion
-	writeErr := Write(path, s)
+	writeErr := WriteJSON(path, s)
 	return cmp.Or(err, writeErr)
 }
 

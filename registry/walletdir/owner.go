@@ -39,7 +39,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 	}
 
 	path := Path(dir, ownerFile)
-	err = Read(path, &o)
+	err = ReadJSON(path, &o)
 	if errors.Is(err, fs.ErrNotExist) {
 		return o, nil
 	}
@@ -48,19 +48,19 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 	}
 
 	_, wrong := registry.ParseID(string(o.Passport))
-	if wrong != nil && (o.Passport != "" || o.Ready()) {
+	if wrong != nil && (o.Passport != "" || o.IsSetUp()) {
 		return o, DamagedFileError(path, wrong)
 	}
 	return o, nil
 }
 
-// Ready reports whether the wallet's set-up is complete, which means that the passport lists the device's keys.
-func (o Owner) Ready() bool { return o.Keys != KeyNames{} }
+// IsSetUp reports whether the wallet's set-up is complete, which means that the passport lists the device's keys.
+func (o Owner) IsSetUp() bool { return o.Keys != KeyNames{} }
 
 // CheckSetUp returns an error of kind Invalid if the wallet directory has no passport to open.
 func (o Owner) CheckSetUp(dir wallet.Dir) error {
 	switch {
-	case o.Ready():
+	case o.IsSetUp():
 		return nil
 	case o.Unfinished != "":
 		return o.UnfinishedSetupError(dir)
@@ -75,5 +75,5 @@ func (o Owner) UnfinishedSetupError(dir wallet.Dir) error {
 
 func (o Owner) Write(dir wallet.Dir) error {
 	o.V = FileFormatVersion
-	return Write(Path(dir, ownerFile), o)
+	return WriteJSON(Path(dir, ownerFile), o)
 }

@@ -54,7 +54,7 @@ func RecordSentOperation(dir wallet.Dir, registryURL string, l wallet.Letter) er
 	if _, unknown := os.Stat(path); unknown != nil && (op.Record == nil || op.Record.Kind != registry.Passport) {
 		return nil
 	}
-	return Write(path, lastSent{FileFormatVersion, registryURL, l.Object})
+	return WriteJSON(path, lastSent{FileFormatVersion, registryURL, l.Object})
 }
 
 type byID map[registry.ID]*PassportSummary
@@ -90,7 +90,7 @@ func ListPassports(dir wallet.Dir) (list []*PassportSummary, skippedFiles error)
 
 	owner, err := ReadOwner(dir)
 	skippedFiles = errors.Join(skippedFiles, err)
-	if owner.Ready() {
+	if owner.IsSetUp() {
 		own := all.of(owner.Passport)
 		own.Own = true
 		own.Registry = owner.Registry
@@ -144,7 +144,7 @@ func (all byID) readProof(path string) error {
 
 func (all byID) readSent(path string) error {
 	var sent lastSent
-	if err := Read(path, &sent); err != nil {
+	if err := ReadJSON(path, &sent); err != nil {
 		return err
 	}
 	op, err := registry.ReplayOperation([]byte(sent.Operation))

@@ -17,8 +17,8 @@ import (
 // FileFormatVersion is the value of the field "v" in each file that this package writes.
 const FileFormatVersion = 1
 
-// Read decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
-func Read(path string, into any) error {
+// ReadJSON decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
+func ReadJSON(path string, into any) error {
 	text, err := hostfs.ReadFile(path)
 	if err != nil {
 		return err
@@ -32,7 +32,7 @@ func Read(path string, into any) error {
 	return nil
 }
 
-// ReadJSONStreaming is like Read, but does not hold the whole file in memory. versionField must point to the "v" field of the
+// ReadJSONStreaming is like ReadJSON, but does not hold the whole file in memory. versionField must point to the "v" field of the
 // value being decoded.
 func ReadJSONStreaming(path string, into any, versionField *int) error {
 	f, err := hostfs.Open(path)
@@ -44,7 +44,7 @@ func ReadJSONStreaming(path string, into any, versionField *int) error {
 	if err == nil && *versionField == FileFormatVersion {
 		return nil
 	}
-	if cause := Read(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
+	if cause := ReadJSON(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
 		return cause
 	}
 	return DamagedFileError(path, err)
@@ -55,8 +55,8 @@ func DamagedFileError(path string, cause error) error {
 	return registry.Errorf(registry.Invalid, "%s is damaged: %v: restore it from a backup, or move it away", path, cause)
 }
 
-// Write replaces a file atomically, and makes its directory if that is missing.
-func Write(path string, content any) error {
+// WriteJSON replaces a file atomically, and makes its directory if that is missing.
+func WriteJSON(path string, content any) error {
 	text, err := json.Marshal(content, jsontext.WithIndent("  "))
 	if err != nil {
 		return err

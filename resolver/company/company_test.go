@@ -187,7 +187,7 @@ func TestDefaultTransportRejectsLoopbackGate(t *testing.T) {
 		t.Errorf("default transport: got %v, want a prohibited address", err)
 	}
 
-	own := company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: server.Client().Transport})
+	own := company.New(s.shop.Signer, s.NewResolver(), company.Options{Transport: server.Client().Transport})
 	if _, err := own.Resume(t.Context(), &g); !reached.Load() {
 		t.Errorf("custom transport: got %v, want the server to be reached", err)
 	}
@@ -196,7 +196,7 @@ func TestDefaultTransportRejectsLoopbackGate(t *testing.T) {
 	g.Aud = s.vault.ID
 	french := s.shop.Signer
 	french.ID = registry.NewID("fr", french.ID.Create())
-	s.wantReason(vault.Unreachable, errOf(company.New(french, s.Resolver(), company.Options{}).Resume(t.Context(), &g)))
+	s.wantReason(vault.Unreachable, errOf(company.New(french, s.NewResolver(), company.Options{}).Resume(t.Context(), &g)))
 }
 
 func TestForgedTokenResponseIsRejected(t *testing.T) {
@@ -241,7 +241,7 @@ func TestInvalidGrantIsRejectedEvenIfGateIssuesToken(t *testing.T) {
 
 			s.noError(errOf(s.accept(g)))
 			end(s)
-			s.wantReason(reason, errOf(company.New(s.shop.Signer, s.Resolver(), company.Options{}).Resume(t.Context(), g)))
+			s.wantReason(reason, errOf(company.New(s.shop.Signer, s.NewResolver(), company.Options{}).Resume(t.Context(), g)))
 		})
 	}
 }

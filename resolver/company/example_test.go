@@ -23,7 +23,7 @@ func Example() {
 	ctx := context.Background()
 	env := newExampleEnv()
 	defer env.close()
-	c := company.New(env.shop.Signer, env.Resolver(), company.Options{})
+	c := company.New(env.shop.Signer, env.NewResolver(), company.Options{})
 	defer c.Close()
 
 	request, err := c.Request(ctx, grant.Ask{
@@ -64,7 +64,7 @@ func ExampleCompany_Resume() {
 	defer env.close()
 	stored := env.alice.GiveGrant(env.vault, env.DraftGrant(env.vault, env.shop, env.path)).Text()
 
-	c := company.New(env.shop.Signer, env.Resolver(), company.Options{
+	c := company.New(env.shop.Signer, env.NewResolver(), company.Options{
 		OnReplaced: func(_, successor *grant.Grant) { stored = successor.Text() },
 	})
 	defer c.Close()

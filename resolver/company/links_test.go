@@ -18,7 +18,7 @@ import (
 // link without its claims (Show), or with them (Text).
 func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s := newScene(t)
-	telecom := s.Attestor("telecom.example")
+	telecom := s.NewAttestor("telecom.example")
 	bob := s.NewPassport()
 	attestation := telecom.AttestMobileNumber(s.alice)
 	asked := defaultAsk()
@@ -56,7 +56,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	// The gate refuses a claim unless the company is accredited for its class of data.
 	s.wantReason(grant.UseNotAccredited, errOf(s.alice.SessionAt(s.vault).Deposit(t.Context(), rogue.Must(showing(attestation.Text()).Sign(s.alice.Grant)))))
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
-	s.shop.Update()
+	s.shop.PublishChanges()
 	s.shop.Accredit(registry.OrgActive, 1)
 
 	// A grant that contains only the link and its claim gives no access to files.
@@ -82,7 +82,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	// The attestor is suspended, and Alice removes her strands and revokes the grant.
 	telecom.Accredit(registry.OrgSuspended, 1)
 	s.alice.Strands = []registry.Digest{}
-	s.alice.Update()
+	s.alice.PublishChanges()
 	s.ExpireCaches()
 	s.wantReason(grant.AttestorInactive, errOf(s.company.VerifyLinks(t.Context(), linkGrant, asked.Links)))
 	s.wantReason(grant.StrandGone, errOf(s.company.Resume(t.Context(), linkGrant)))

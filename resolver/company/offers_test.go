@@ -72,7 +72,7 @@ func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {
 // link, the grant must carry that link.
 func TestOfferWithIdentityLinkRequiresValidAttestation(t *testing.T) {
 	s := newScene(t)
-	telecom := s.Attestor("telecom.example")
+	telecom := s.NewAttestor("telecom.example")
 	demanding := listing("coffee")
 	demanding.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	published := rogue.Must(s.company.Publish(demanding))

@@ -80,9 +80,9 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	v.Config.Key = v.AddKey("next", registry.UseSign, jws.Ed25519).Key
 	v.SetHandler(v.StartAnotherGate())
 	v.Keys[0].Retired = new(s.Now().Unix())
-	v.Update()
+	v.PublishChanges()
 	v.Keys = v.Keys[1:]
-	v.Update()
+	v.PublishChanges()
 	s.noError(errOf(s.company.GiveUp(t.Context(), a.Grant())))
 
 	signers := func() (ids string, err error) {
@@ -104,7 +104,7 @@ func TestReceiptsVerifyAfterGateKeyRotation(t *testing.T) {
 	// The provider declares the old key stolen, by retiring it as of time 0. All receipts signed with that key become void.
 	old.Retired = new(int64(0))
 	v.Keys = append(v.Keys, old)
-	v.Update()
+	v.PublishChanges()
 	s.ExpireCaches()
 	if _, err := signers(); !errors.Is(err, registry.Unverifiable) {
 		t.Errorf("%v, want the fault of a void receipt", err)

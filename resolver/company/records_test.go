@@ -40,7 +40,7 @@ func (s *scene) grantAccess(to gatetest.Organisation, edit func(*grant.Content))
 		edit(&content)
 	}
 
-	c := company.New(to.Signer, s.Resolver(), company.Options{})
+	c := company.New(to.Signer, s.NewResolver(), company.Options{})
 	s.Cleanup(c.Close)
 	return rogue.Must(c.Resume(s.Context(), s.alice.GiveGrant(s.vault, content)))
 }
@@ -224,7 +224,7 @@ func TestUnrelatedStrandIsNotAccessedForRecords(t *testing.T) {
 	s := newScene(t)
 	email, _ := shape.Find("email")
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)
-	s.shop.Update()
+	s.shop.PublishChanges()
 	s.shop.Accredit(registry.OrgActive, 1)
 	path := s.alice.AddStrand(s.vault, "email", registry.Granted, email.Class).Strand.Path
 	s.noError(s.alice.SessionAt(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))

@@ -40,7 +40,7 @@ func TestCompanyFollowsProviderToNewURL(t *testing.T) {
 
 					// The provider registers a new URL, and serves it with a second gate that shares the first gate's stores.
 					s.vault.Endpoints[0].URL += "new/"
-					s.vault.Update()
+					s.vault.PublishChanges()
 
 					moved := s.vault.StartAnotherGate()
 					s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

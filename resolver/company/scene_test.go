@@ -59,7 +59,7 @@ func newScene(t *testing.T) *scene {
 	t.Parallel()
 	s := sceneIn(gatetest.New(t))
 	s.T = t
-	s.company = company.New(s.shop.Signer, s.Resolver(),
+	s.company = company.New(s.shop.Signer, s.NewResolver(),
 		company.Options{OnReplaced: func(_, g *grant.Grant) { s.replaced.Store(g) }})
 	t.Cleanup(s.company.Close)
 	s.request = rogue.Must(s.company.Request(t.Context(), defaultAsk(), time.Hour))

@@ -23,7 +23,7 @@ func TestSessionEndsWhenApprovingKeyIsRemoved(t *testing.T) {
 			if name == "removed" {
 				s.alice.Keys = s.alice.Keys[1:]
 			}
-			s.alice.Update()
+			s.alice.PublishChanges()
 			s.replace(session.Grant(), s.vault, s.vault, s.path)
 
 			for range 2 {
@@ -41,7 +41,7 @@ func TestSessionEndsWhenSignInKeyIsRemoved(t *testing.T) {
 			s := newScene(t)
 			g := s.alice.GiveGrant(s.vault, s.approval())
 			phone := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
-			s.alice.Update()
+			s.alice.PublishChanges()
 			s.askToSignIn(defaultAsk())
 			session := rogue.Must(s.signIn(phone, g)).Access
 			session.BindToSigner()
@@ -51,11 +51,11 @@ func TestSessionEndsWhenSignInKeyIsRemoved(t *testing.T) {
 			case "the approving device":
 				s.alice.Keys = s.alice.Keys[1:]
 				s.alice.Grant = phone
-				s.alice.Update()
+				s.alice.PublishChanges()
 				s.replace(g, s.vault, s.vault, s.path)
 			case "the signed-in device":
 				s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
-				s.alice.Update()
+				s.alice.PublishChanges()
 			}
 			s.ExpireCaches()
 

@@ -82,10 +82,10 @@ func TestSignInProvesControlOfPassport(t *testing.T) {
 	// Alice adds a second grant key. She retires the first key, and then removes it.
 	next := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys[0].Retired = new(time.Now().Unix())
-	s.alice.Update()
+	s.alice.PublishChanges()
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 	s.alice.Keys = s.alice.Keys[1:]
-	s.alice.Update()
+	s.alice.PublishChanges()
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Grant, nil)))
 
 	s.noError(errOf(s.signIn(next, nil)))
@@ -131,7 +131,7 @@ func TestSignInNeedsGrantIfDataIsRequested(t *testing.T) {
 	s.wantReason(grant.Revoked, errOf(s.signIn(s.alice.Grant, earlier)))
 
 	// The request also asks for an attested mobile number.
-	telecom := s.Attestor("telecom.example")
+	telecom := s.NewAttestor("telecom.example")
 	asked := defaultAsk()
 	asked.Links = []grant.LinkAsk{{Kind: grant.LinkMobile}}
 	s.askToSignIn(asked)
@@ -175,7 +175,7 @@ func TestSignInRejectsRecentlyRemovedKey(t *testing.T) {
 
 	late, heldBack := s.LaggingNodeFault(true), neverPublishes()
 	s.alice.Keys = s.alice.Keys[1:]
-	s.alice.Update()
+	s.alice.PublishChanges()
 	s.SetLookupFault(s.shop.ID, nil)
 	s.SetLookupFault(s.alice.ID, heldBack)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(s.alice.Grant, nil)))

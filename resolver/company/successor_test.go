@@ -138,7 +138,7 @@ func TestInactiveProviderCanStillPointToSuccessorGrant(t *testing.T) {
 			path := s.addStrand(s.alice, other)
 			atOldVault := s.alice.SessionAt(s.vault)
 			end(s.vault)
-			s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
+			s.company = company.New(s.shop.Signer, s.NewResolver(), company.Options{})
 			defer s.company.Close()
 
 			// The gate has not noticed that its provider is inactive, and still issues tokens.

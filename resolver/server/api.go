@@ -151,17 +151,19 @@ type resolverRecords struct {
 
 // ReadBarrier never waits, and returns empty freshness headers, because a resolver derives those headers from each record's
 // proof.
-func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.RequiredFreshness) (lookup.AsOf, error) {
+func (p *resolverRecords) ReadBarrier(_ context.Context, f lookup.RequiredFreshness) (lookup.FreshnessHeaders, error) {
 	if f.MinIndex != (wire.Cursor{}) {
-		return lookup.AsOf{}, lookup.InvalidRequestf("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
+		return lookup.FreshnessHeaders{}, lookup.InvalidRequestf("min_index: a resolver has no Raft index to wait for: use consistency=linearizable, " +
 			"which includes every acknowledged write")
 	}
-	return lookup.AsOf{}, nil
+	return lookup.FreshnessHeaders{}, nil
 }
 
-func (p *resolverRecords) TryBarrier() (lookup.AsOf, bool) { return lookup.AsOf{}, true }
+func (p *resolverRecords) TryBarrier() (lookup.FreshnessHeaders, bool) {
+	return lookup.FreshnessHeaders{}, true
+}
 
-func (p *resolverRecords) AsOf() lookup.AsOf { return lookup.AsOf{} }
+func (p *resolverRecords) AsOf() lookup.FreshnessHeaders { return lookup.FreshnessHeaders{} }
 
 func (p *resolverRecords) Now() registry.Millis {
 	return registry.MillisOf(p.clock.Now())

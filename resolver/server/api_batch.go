@@ -129,7 +129,7 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 	flushed := time.Now()
 	for i := range b.lines {
 		line := &b.lines[i]
-		w.WithoutDeadline(func() {
+		w.RunWithoutDeadline(func() {
 			<-line.done
 			if line.text == nil { // the line was not buffered: look it up again, usually from the cache
 				alone := *b.lookups

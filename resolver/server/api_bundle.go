@@ -65,7 +65,7 @@ func (p *resolverRecords) bundle(c *echo.Context) error {
 	}
 	age := time.Duration(p.Now()-b.Seal.Time) * time.Millisecond // the seal is the log entry that dates the proof
 	const ageKnown = true
-	return answer.Send(c, p.resources, lookup.AsOf{Staleness: lookup.StalenessHeaderValue(age, ageKnown)})
+	return answer.Send(c, p.resources, lookup.FreshnessHeaders{Staleness: lookup.StalenessHeaderValue(age, ageKnown)})
 }
 
 // pageFrom returns the bundle page whose first entry has the given index in the record's history. The input holds one page per

@@ -53,7 +53,7 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 	endWait()
 
 	// ServePage lets only a few requests build their pages at a time.
-	return p.resources.ServePage(c, lookup.AsOf{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.ThrottledPage) error {
+	return p.resources.ServePage(c, lookup.FreshnessHeaders{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.ThrottledPage) error {
 		changes, _ := p.Resolver.Changes(waiting, cursor)                       // does not block, since the wait has ended
 		limits.ChargeExtraRequests(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)

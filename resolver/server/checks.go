@@ -14,7 +14,7 @@ import (
 
 // Checks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are still
 // served.
-func (s *Server) Checks() readiness.List {
+func (s *Server) Checks() readiness.CheckList {
 	evidence := s.fetchLog.EvidenceCount()
 	return append(zonewatch.ReadinessChecks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),

@@ -11,10 +11,10 @@ import (
 
 const maxCompanies = 10_000 // per country
 
-// Companies returns the IDs of a country's first 10,000 active companies. A company is an organisation that is accredited to
-// receive people's data. If the country has more than 10,000, Companies logs a warning. The list is not verified: call
+// ActiveCompanyIDs returns the IDs of a country's first 10,000 active companies. A company is an organisation that is accredited to
+// receive people's data. If the country has more than 10,000, ActiveCompanyIDs logs a warning. The list is not verified: call
 // FindBypassingCache for each identifier.
-func (s *Server) Companies(ctx context.Context, c Country) (ids []registry.ID, err error) {
+func (s *Server) ActiveCompanyIDs(ctx context.Context, c ServedCountry) (ids []registry.ID, err error) {
 	listed, err := s.listActive(ctx, c, registry.RoleRecipient, maxCompanies)
 	if errors.Is(err, client.ErrTooManyOrganisations) {
 		s.log.Warn("the list of a country's companies is incomplete", "country", c.Code, "error", err)

@@ -26,8 +26,8 @@ import (
 // API returns the HTTP server, to which a program may add routes of its own.
 func (s *Server) API() *API { return s.api }
 
-// Country is a country that the resolver serves.
-type Country struct {
+// ServedCountry is a country that the resolver serves.
+type ServedCountry struct {
 	Code     registry.Country
 	Operator string   // empty without a root zone
 	Nodes    []string // base URLs
@@ -37,7 +37,7 @@ type Country struct {
 
 // Countries returns the countries that the resolver can currently serve, sorted by code. A pinned resolver serves the countries
 // in Config.Trust. Otherwise the countries come from the root zone, so the list is empty until the first zone has arrived.
-func (s *Server) Countries(ctx context.Context) (all []Country) {
+func (s *Server) Countries(ctx context.Context) (all []ServedCountry) {
 	trust := s.config.Pinned
 	operators := map[registry.Country]string{}
 	if s.zone == nil {
@@ -55,10 +55,10 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 
 	for code, operator := range operators {
 		if r, err := trust.Registry(ctx, code); err == nil {
-			all = append(all, Country{Code: code, Operator: operator, Nodes: r.Nodes, transport: r.Transport})
+			all = append(all, ServedCountry{Code: code, Operator: operator, Nodes: r.Nodes, transport: r.Transport})
 		}
 	}
-	slices.SortFunc(all, func(a, b Country) int { return cmp.Compare(a.Code, b.Code) })
+	slices.SortFunc(all, func(a, b ServedCountry) int { return cmp.Compare(a.Code, b.Code) })
 	return all
 }
 
@@ -93,7 +93,7 @@ const (
 //
 // To build this list, the registry scans all its organisations. The default rate limit allows a scan of 10,000 organisations per
 // second.
-func (s *Server) ActiveOrganisations(ctx context.Context, c Country, role registry.Role) ([]*resolver.Result, error) {
+func (s *Server) ActiveOrganisations(ctx context.Context, c ServedCountry, role registry.Role) ([]*resolver.Result, error) {
 	listed, listErr := s.listActive(ctx, c, role, maxProviders)
 
 	found := make([]*resolver.Result, len(listed))
@@ -140,7 +140,7 @@ func IsActiveInRole(p grant.Party, role registry.Role) bool {
 }
 
 // listActive returns the unverified list of a country's active organisations in one role: see client.Directory.Active.
-func (s *Server) listActive(ctx context.Context, c Country, role registry.Role, limit int) ([]client.DirectoryEntry, error) {
+func (s *Server) listActive(ctx context.Context, c ServedCountry, role registry.Role, limit int) ([]client.DirectoryEntry, error) {
 	r := client.Directory{
 		Country:     c.Code,
 		Nodes:       c.Nodes,

@@ -61,7 +61,7 @@ func sparseList(r *rogue.Registry, failsAt int) http.HandlerFunc {
 
 		var page wire.OrganisationPage
 		if number == 2 {
-			page.Organisations = []wire.Record{{ID: r.Vault, Head: r.Head(r.Vault).Name}}
+			page.Organisations = []wire.Record{{ID: r.Vault, Head: r.HeadOperation(r.Vault).Name}}
 		}
 		if number < 4 {
 			page.Next = strconv.Itoa(number + 1)

@@ -96,7 +96,7 @@ func TestExplorerSearchToleratesSlowRegistry(t *testing.T) {
 		}
 		select {
 		case <-time.After(stall.HedgeDelay + 100*time.Millisecond):
-			writeJSON(w, wire.OrganisationPage{Organisations: []wire.Record{{ID: r.Vault, Head: r.Head(r.Vault).Name}}})
+			writeJSON(w, wire.OrganisationPage{Organisations: []wire.Record{{ID: r.Vault, Head: r.HeadOperation(r.Vault).Name}}})
 		case <-request.Context().Done():
 		}
 	})

@@ -50,7 +50,7 @@ func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 			s := resolverOf(t, r, node.URL)
 
 			page := explore(s, "record?id="+string(r.Vault))
-			hidden := !strings.Contains(page, r.Head(r.Vault).Record.Name)
+			hidden := !strings.Contains(page, r.HeadOperation(r.Vault).Record.Name)
 			if hidden != test.hidden || !strings.Contains(page, test.want) || !strings.Contains(page, ">"+labels[test.status]+"<") {
 				t.Errorf("want %+v, got\n%s", test, page)
 			}

@@ -72,7 +72,7 @@ func (b registryBench) watch(program, arguments string) (_ *proc.Process, remova
 		}
 	}()
 
-	testkit.RetryUntilOKWithin(b, time.Hour, testkit.ConditionAsErrorFunc("the first round", func() bool { return strings.Contains(p.Log(), "first answers") }))
+	testkit.RetryUntilOKWithin(b, time.Hour, testkit.ConditionAsErrorFunc("the first round", func() bool { return strings.Contains(p.CapturedOutput(), "first answers") }))
 	return p, times
 }
 
@@ -152,7 +152,7 @@ func BenchmarkWatch(t *testing.B) {
 	b.ReportMetric(slowest.Seconds(), "slowest-removal-s")
 	b.ReportMetric(firstRound.Seconds(), "first-round-s")
 	b.ReportMetric(float64(rogue.Must(long.PeakMemoryBytes()))/1e6, "peak-MB")
-	long.Stop(os.Interrupt)
+	long.SignalAndWait(os.Interrupt)
 
 	// The baseline program reuses the first round's state file, so this measures a later round, not a first one.
 	round := b.command(other, "watch --trust trust.txt --until-now --state all.db tenth.txt")

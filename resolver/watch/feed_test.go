@@ -37,7 +37,7 @@ func TestRecordChangeHasHigherPriorityThanProviderChange(t *testing.T) {
 // The feed may list a change while the row's first lookup is still running, before the row's tokens are known.
 func TestChangeDuringLookupIsNotMissed(t *testing.T) {
 	env := Env{Now: time.Now, Logf: t.Logf}
-	w, err := Open(env, List{Items: []Item{{ID: "alice"}}}, StateFileConfig{File: t.TempDir() + "/state"})
+	w, err := Open(env, IDList{Items: []Item{{ID: "alice"}}}, StateFileConfig{File: t.TempDir() + "/state"})
 	if err != nil {
 		t.Fatal(err)
 	}

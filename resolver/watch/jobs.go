@@ -139,7 +139,7 @@ func (w *Watch) finish(j *job) error {
 	}
 	markChanged(j.rows, j.changed) // apply feed changes that arrived before the rows' new tokens were known
 
-	err := w.store.Update(seen, func(i int, isFirst bool, changed []recorddiff.Change) error {
+	err := w.store.ReportAndSave(seen, func(i int, isFirst bool, changed []recorddiff.Change) error {
 		if isFirst {
 			w.rounds.first[cmp.Or(answers[i].Status, seen[i].Facts.Status())]++
 		}

@@ -13,14 +13,14 @@ import (
 
 // This file keeps the rows of a Watch in sync with the files that list its identifiers.
 
-// List holds the identifiers that a Watch resolves, without duplicates.
-type List struct {
+// IDList holds the identifiers that a Watch resolves, without duplicates.
+type IDList struct {
 	Items     []Item
 	Malformed int    // number of rows that hold no valid identifier
 	Version   string // the result of FingerprintFiles just before the list was read
 }
 
-// Item is an identifier in a List, with its line number.
+// Item is an identifier in a IDList, with its line number.
 type Item struct {
 	ID   registry.ID
 	Line int
@@ -74,7 +74,7 @@ func FingerprintFiles(paths []string) (fingerprint string) {
 }
 
 // replace switches to a new version of the list. Newly listed rows get the given priority.
-func (l *watchedList) replace(list List, first priority) {
+func (l *watchedList) replace(list IDList, first priority) {
 	known := make(map[registry.ID]*row, len(l.rows))
 	for _, r := range l.rows {
 		known[r.ID] = r

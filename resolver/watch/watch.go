@@ -35,7 +35,7 @@ type Env struct {
 
 	// Reread reads the list again. It is called when a file in StateFileConfig.Lists has changed, but only if all the lists are
 	// regular files.
-	Reread func() (List, error)
+	Reread func() (IDList, error)
 
 	// RoundInterval is the time between the starts of two rounds. If it is 0, each pause lasts as long as the next round is
 	// expected to take, but at least shortestRest.
@@ -60,7 +60,7 @@ type Watch struct {
 }
 
 // Open returns a Watch for list, and opens its state file.
-func Open(env Env, list List, state StateFileConfig) (*Watch, error) {
+func Open(env Env, list IDList, state StateFileConfig) (*Watch, error) {
 	w := &Watch{env: env, jobs: map[priority]*job{}, finished: make(chan *job, len(priorities))}
 	w.rounds = rounds{first: map[string]int{}, warned: map[outage]bool{}}
 	w.list.files = lastingFiles(state.Lists)

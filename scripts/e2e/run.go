@@ -64,7 +64,7 @@ func StartDcannServer(t *testing.T, dir string, env []string, args ...string) st
 	t.Helper()
 	p, url := StartServer(t, Command(dir, env, proc.DcannBinaryPath(t), args...))
 	t.Cleanup(func() {
-		if code := p.Stop(syscall.SIGTERM); code != 0 {
+		if code := p.SignalAndWait(syscall.SIGTERM); code != 0 {
 			t.Errorf("dcann %s: exit code %d after SIGTERM: expected 0", args[0], code)
 		}
 	})
@@ -83,7 +83,7 @@ func AwaitLog(t *testing.T, p *proc.Process, pattern string) (submatches []strin
 	t.Helper()
 	want := regexp.MustCompile(pattern)
 	if err := p.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc(pattern, func() bool {
-		submatches = want.FindStringSubmatch(p.Log())
+		submatches = want.FindStringSubmatch(p.CapturedOutput())
 		return submatches != nil
 	})); err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ import (
 )
 
 func readOpenAPI(t *testing.T, path string) *contract.OpenAPISpec {
-	return contract.Read(t, filepath.Join(e2e.RepoRoot(), path), nil)
+	return contract.ReadOpenAPISpec(t, filepath.Join(e2e.RepoRoot(), path), nil)
 }
 
 func everyOperation(map[string]any) bool { return true }

@@ -37,7 +37,7 @@ func newLoggingFixture(t *testing.T) (*fixture, logLines) {
 	s := newFixtureIn(gatetest.NewWithHTTPS(t))
 	lines := make(logLines, 1000)
 	log := slog.New(slog.NewTextHandler(lines, nil))
-	s.url = s.StartServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), ScopeRequest: scopes.BuildGrantRequest, Log: log})).URL
+	s.url = s.StartServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.NewResolver(), ScopeRequest: scopes.BuildGrantRequest, Log: log})).URL
 	return s, lines
 }
 

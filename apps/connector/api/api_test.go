@@ -25,7 +25,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	s := newFixture(t)
 	s.accreditForPhones()
 	alice := s.newBuyer(s.vault)
-	attestor := s.Attestor("telecom.example")
+	attestor := s.NewAttestor("telecom.example")
 	bob := s.newHolder(s.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.AttestMobileNumber(h.Passport).Text()} })
 	permission := s.admit(bob, "shop", "files", "phone")
 	s.admit(bob, "blog", "has-phone")
@@ -80,7 +80,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 // accreditForPhones allows the company to ask for telephone numbers.
 func (s *fixture) accreditForPhones() {
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
-	s.shop.Update()
+	s.shop.PublishChanges()
 	s.shop.Accredit(registry.OrgActive, 1)
 }
 

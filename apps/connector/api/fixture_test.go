@@ -79,7 +79,7 @@ func newFixture(t testing.TB) *fixture {
 
 func newFixtureIn(w *gatetest.World) *fixture {
 	t := w.T
-	s := &fixture{TB: t, World: w, contract: contract.Read(t, "openapi.yaml", template)}
+	s := &fixture{TB: t, World: w, contract: contract.ReadOpenAPISpec(t, "openapi.yaml", template)}
 	s.vault = s.Vault(unlimited)
 	s.shop = s.Company(nil)
 	s.rows = rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
@@ -105,7 +105,7 @@ func template(path string) string {
 
 // start starts a new connector on the same store. The new connector shares no memory with the earlier ones.
 func (s *fixture) start() {
-	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: s.Transport})
+	s.company = company.New(s.shop.Signer, s.NewResolver(), company.Options{Transport: s.Transport})
 	s.Cleanup(s.company.Close)
 	all := []string{"purchases", "recent", "read", "files", "interests", "drop", "phone", "has-phone"}
 	s.store = rogue.Must(customers.Open(s.Context(), s.rows, s.company, customers.Options{
@@ -116,7 +116,7 @@ func (s *fixture) start() {
 			{ID: "blog", Secret: "blog", Scopes: all},
 		},
 	}))
-	s.url = s.StartServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.Resolver(), ScopeRequest: scopes.BuildGrantRequest})).URL
+	s.url = s.StartServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Resolver: s.NewResolver(), ScopeRequest: scopes.BuildGrantRequest})).URL
 }
 
 // holder is a passport with one strand, and a grant for it.
@@ -216,7 +216,7 @@ func (s *fixture) send(secret, request, body string, headers ...string) answer {
 	a.readErr = readErr
 	a.Body = io.NopCloser(strings.NewReader(string(text)))
 	if a.StatusCode != http.StatusMethodNotAllowed && !strings.Contains(a.body, "no such path") {
-		s.contract.Check(r, a.Response)
+		s.contract.CheckResponse(r, a.Response)
 	}
 	return a
 }

@@ -55,7 +55,7 @@ type proxyFixture struct {
 // newCustomer creates a customer with a permission that suits the route.
 func (p *proxyFixture) newCustomer() {
 	p.accreditForPhones()
-	attestor := p.Attestor("attestor.example")
+	attestor := p.NewAttestor("attestor.example")
 	p.customer = p.newHolder(p.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.AttestMobileNumber(h.Passport).Text()} })
 	p.put(p.customer, "purchase/2020-01.own.ndjson", purchase("a", "2020-01"))
 	p.put(p.customer, "purchase/2020-02.own.ndjson", purchase("b", "2020-02"))
@@ -148,7 +148,7 @@ func (p *proxyFixture) expectRevokedAtGate() {
 	p.clockOffset.Add(int64(time.Minute))
 	jobs := p.store.JobQueue()
 	for _, j := range rogue.Must(jobs.DueJobsInLane(p.Context(), string(p.vault.ID), 100)) {
-		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.MarkDone(p.Context(), j)))
+		rogue.Must(0, errors.Join(jobs.RunJob(p.Context(), j), jobs.MarkDone(p.Context(), j)))
 	}
 	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.customer.grant.Name))
 	if !errors.Is(err, grant.Revoked) {

@@ -13,7 +13,7 @@ import (
 func Routes() []string { return slices.Sorted(maps.Keys(routes)) }
 
 func TestOpenAPIListsEveryRoute(t *testing.T) {
-	file := contract.Read(t, "openapi.yaml", nil)
+	file := contract.ReadOpenAPISpec(t, "openapi.yaml", nil)
 	for pattern := range routes {
 		method, path, _ := strings.Cut(strings.ReplaceAll(pattern, "...", ""), " ")
 		pointer := "#/paths/" + strings.ReplaceAll(path, "/", "~1") + "/" + strings.ToLower(method)

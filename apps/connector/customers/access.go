@@ -147,7 +147,7 @@ func (s *Store) EndPermission(ctx context.Context, application string, passport 
 	return s.release(ctx, application, passport, func(_ *person, c *account) {
 		switch p := c.Permission(permissionID); {
 		case p == nil:
-			c.t.Fail(ErrNotFound)
+			c.t.RecordError(ErrNotFound)
 		case !p.State.Ended():
 			c.end(p, Revoked, ReasonEndedByApplication, c.t.now)
 		}
@@ -178,7 +178,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 		t.edit(passport, func(p *person) {
 			c := p.in(application)
 			if c == nil {
-				t.Fail(ErrNotFound)
+				t.RecordError(ErrNotFound)
 				return
 			}
 

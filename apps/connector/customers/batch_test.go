@@ -92,7 +92,7 @@ func TestBulkWritesAreSplitIntoShortTransactions(t *testing.T) {
 
 	check("a page of news", s.FeedStore().ApplyFeedPage(ctx, did(0), page), 2*subscribers)
 	reset := customers.Job{Kind: customers.ResetVault, Provider: did(0)}
-	check("a page of the check after a restore", s.JobQueue().Do(ctx, reset), 2*subscribers+100)
+	check("a page of the check after a restore", s.JobQueue().RunJob(ctx, reset), 2*subscribers+100)
 
 	*now = now.Add(2 * customers.DefaultEventRetention)
 	check("the removal of old events", s.PruneEvents(ctx), 0)

@@ -105,7 +105,7 @@ func (s *Store) Events(ctx context.Context, application, afterID string, limit i
 		}
 		var removed string
 		if afterID != "" && t.Get(pruned+application, &removed) && afterID < removed {
-			t.Fail(ErrCursorExpired)
+			t.RecordError(ErrCursorExpired)
 		}
 	})
 	if err != nil {
@@ -146,7 +146,7 @@ func (o Outbox) PendingEventsAfter(ctx context.Context, eventID string) (pending
 		// Pending events are mostly consecutive, so one scan is cheaper than a read for each.
 		prefix := events + o.application + "/"
 		types := map[string]EventType{}
-		t.Fail(t.Reader.Scan(prefix, prefix+eventID, func(key string, value []byte) bool {
+		t.RecordError(t.Reader.Scan(prefix, prefix+eventID, func(key string, value []byte) bool {
 			types[key] = typeOf(value)
 			return len(types) < len(pending)
 		}))
@@ -174,7 +174,7 @@ func typeOf(value []byte) EventType {
 func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		if key := o.application + "/" + id; !t.has(outbox+key) || !t.Get(events+key, &e) {
-			t.Fail(ErrNotFound)
+			t.RecordError(ErrNotFound)
 		}
 	})
 	return e, err

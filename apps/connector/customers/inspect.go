@@ -46,8 +46,8 @@ type RowCounts struct {
 	Events      int
 }
 
-// Verify checks that this release can decode this package's rows, and counts them.
-func Verify(ctx context.Context, rows storage.Rows) (counts RowCounts, _ error) {
+// VerifyAndCountRows checks that this release can decode this package's rows, and counts them.
+func VerifyAndCountRows(ctx context.Context, rows storage.Rows) (counts RowCounts, _ error) {
 	err := inspect(ctx, rows, func(t *tx) {
 		counts.Customers = walk(ctx, t, customers, func(r storage.KeyValue[Customer]) { counts.Permissions += len(r.Value.Permissions) })
 		counts.Events = walk[Event](ctx, t, events, nil)
@@ -83,7 +83,7 @@ func inspect(ctx context.Context, rows storage.Rows, fn func(*tx)) error {
 // walk decodes every row with the prefix, passes each to the visit function (which may be nil), and returns the number of rows.
 func walk[T any](ctx context.Context, t *tx, prefix string, visit func(storage.KeyValue[T])) (n int) {
 	for after := ""; ; {
-		t.Fail(ctx.Err())
+		t.RecordError(ctx.Err())
 		some := scan[T](t, prefix, after, page)
 		n += len(some)
 		for _, r := range some {

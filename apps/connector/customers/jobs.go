@@ -176,8 +176,8 @@ func (q JobQueue) Retry(ctx context.Context, j Job, delay time.Duration) error {
 	})
 }
 
-// Do runs a job of any kind except CheckPassport and InspectGrant. After an error, the caller should retry the job.
-func (q JobQueue) Do(ctx context.Context, j Job) error {
+// RunJob runs a job of any kind except CheckPassport and InspectGrant. After an error, the caller should retry the job.
+func (q JobQueue) RunJob(ctx context.Context, j Job) error {
 	switch j.Kind {
 	case CheckGrant:
 		return q.checkGrant(ctx, j)
@@ -376,7 +376,7 @@ func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 func (q JobQueue) PassportOf(ctx context.Context, j Job) (passport registry.ID, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		if !t.Get(subjects+j.Subject, &passport) {
-			t.Fail(ErrNotFound)
+			t.RecordError(ErrNotFound)
 		}
 	})
 	return passport, err

@@ -215,7 +215,7 @@ func (c *account) admit(a AddCustomerParams) (id string) {
 		p.Subscribed = false
 		defer c.raise(EventGranted, p) // deferred, so that the event includes the scopes
 	case p.State == Revoked:
-		c.t.Fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
+		c.t.RecordError(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
 	default:
 		c.applyWorkingGrant(p, a.Grant)
 	}
@@ -233,7 +233,7 @@ func (c *account) makeRoom() {
 	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() }); i >= 0 {
 		c.Permissions = slices.Delete(c.Permissions, i, i+1)
 	} else {
-		c.t.Fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, which is the limit: "+
+		c.t.RecordError(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, which is the limit: "+
 			"the customer must revoke one first",
 			maxPermissions))
 	}

@@ -49,7 +49,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		for run, step := range steps {
 			rogue.Must(0, s.Outbox("shop").MarkDelivered(ctx, raised[step.delivered].ID))
 			rogue.Must(0, start().PruneEvents(ctx))
-			if got := len(raised) - rogue.Must(Verify(ctx, rows)).Events; got != step.removed {
+			if got := len(raised) - rogue.Must(VerifyAndCountRows(ctx, rows)).Events; got != step.removed {
 				t.Errorf("after run %d, %d events are removed, want %d", run+1, got, step.removed)
 			}
 		}

@@ -58,7 +58,7 @@ func (s FeedStore) ProviderIDs(ctx context.Context) (providers []registry.ID, _ 
 func (s FeedStore) Vault(ctx context.Context, provider registry.ID) (v VaultState, hasLivePermissions bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
-			t.Fail(ErrNotFound)
+			t.RecordError(ErrNotFound)
 		}
 		hasLivePermissions = len(scan[any](t, GrantRef{Provider: provider}.key(), "", 1)) > 0
 	})
@@ -109,7 +109,7 @@ func (s FeedStore) ApplyFeedPage(ctx context.Context, provider registry.ID, feed
 			var v VaultState
 			t.Get(vaults+string(provider), &v)
 			if v.Cursor != feedPage.After {
-				t.Fail(ErrPageAlreadyApplied)
+				t.RecordError(ErrPageAlreadyApplied)
 			}
 			if v.Applying == id {
 				done = max(done, v.Applied)

@@ -173,7 +173,7 @@ func TestVerifyFindsUnreadableRows(t *testing.T) {
 	for _, test := range tests {
 		rows := newRows(t)
 		rogue.Must(0, rows.Update(t.Context(), func(tx storage.Tx) error { return tx.Put(test.key, []byte(test.value)) }))
-		_, err := customers.Verify(t.Context(), rows)
+		_, err := customers.VerifyAndCountRows(t.Context(), rows)
 		if !strings.Contains(fmt.Sprint(err), test.wantErr) {
 			t.Errorf("%s: got %v, want %q", test.key, err, test.wantErr)
 		}

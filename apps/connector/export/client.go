@@ -34,7 +34,7 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 		return nil, err
 	}
 	request.Header.Set("Authorization", "Bearer "+r.Secret)
-	answer, err := stall.IdleTimeoutTransport{Next: r.Transport, Limit: stallLimit, StallError: stall.Error(stallLimit)}.RoundTrip(request)
+	answer, err := stall.IdleTimeoutTransport{Next: r.Transport, Limit: stallLimit, StallError: stall.UnresponsiveError(stallLimit)}.RoundTrip(request)
 	if err != nil {
 		return nil, r.gone(err)
 	}

@@ -21,7 +21,7 @@ func TestInvalidWalletResponsesAreRejected(t *testing.T) {
 	bobsGrant := s.storeAndGrant(bob, b.begin("openid email"))
 	removed := s.alice.AddKey("grant-2", registry.UseGrant, jws.Ed25519)
 	s.alice.Keys = s.alice.Keys[:len(s.alice.Keys)-1]
-	s.alice.Update()
+	s.alice.PublishChanges()
 
 	// edited returns a wallet response in which Alice approves the request, after the given function has altered that request.
 	edited := func(edit func(*grant.Request)) func(*grant.Request) string {

@@ -92,7 +92,7 @@ func newFixtureWithoutKeys(t *testing.T) *fixture {
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, sh.Class)
 	}
 
-	s.shop.Update()
+	s.shop.PublishChanges()
 	s.shop.Accredit(registry.OrgActive, 1)
 
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))

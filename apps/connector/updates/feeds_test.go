@@ -64,7 +64,7 @@ func TestDeletionDeadlineIsUnsetUntilDeactivationIsFinal(t *testing.T) {
 		h := s.newCustomer(s.vault)
 		weaker := testkit.Key()
 		h.Rotation = append(h.Rotation, weaker.Public().Multikey())
-		h.Update()
+		h.PublishChanges()
 		s.AdvanceClock(11 * time.Second) // let the checks scheduled by the sign-in become due
 		s.awaitJobs()
 

@@ -132,7 +132,7 @@ func (s *fixture) start() { s.connector = s.startOn(s.rows) }
 
 // startOn starts a connector on the given database.
 func (s *fixture) startOn(rows storage.Rows) *connector {
-	r := s.Resolver()
+	r := s.NewResolver()
 	log := slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	shop := company.New(s.shop.Signer, r, company.Options{Transport: s.transport})
 	c := &connector{mux: http.NewServeMux()}

@@ -387,12 +387,12 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))
-		s.shop.Update()
+		s.shop.PublishChanges()
 		s.shop.Accredit(registry.OrgActive, 1)
 		s.start()
 
 		h := s.newHolder(s.vault)
-		link := s.Attestor("telecom.example").AttestMobileNumber(h.Passport)
+		link := s.NewAttestor("telecom.example").AttestMobileNumber(h.Passport)
 		c := h.grant.Content
 		c.Jti = ""
 		c.Links = []string{link.Text()}

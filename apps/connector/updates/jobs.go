@@ -161,7 +161,7 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	case customers.CheckPassport:
 		return checkPassport(ctx, r.config, j)
 	}
-	return r.config.Store.JobQueue().Do(ctx, j)
+	return r.config.Store.JobQueue().RunJob(ctx, j)
 }
 
 // inspect fetches a grant, and saves it if it replaces a known grant or accepts an offer. Any other grant is ignored, because the

@@ -266,7 +266,7 @@ func TestCachedAccessSurvivesRoutineGrantCheck(t *testing.T) {
 				takeDown(s.vault)
 			}
 			job := customers.Job{Kind: customers.CheckGrant, Provider: s.vault.ID, Subject: string(h.grant.Name)}
-			if err := s.store.JobQueue().Do(s.Context(), job); (err != nil) != vaultDown {
+			if err := s.store.JobQueue().RunJob(s.Context(), job); (err != nil) != vaultDown {
 				t.Fatalf("vault down %t: the check returned %v", vaultDown, err)
 			}
 

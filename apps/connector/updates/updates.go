@@ -135,7 +135,7 @@ func (n *Updater) VaultFailureCauses() string {
 	var causes []string
 	for _, stored := range n.vaults.failing.names.Range {
 		err := stored.(error)
-		causes = append(causes, cmp.Or(errtext.Cause(err), string(grant.ReasonOf(err)), "the server log says why"))
+		causes = append(causes, cmp.Or(errtext.PublicCause(err), string(grant.ReasonOf(err)), "the server log says why"))
 	}
 
 	slices.Sort(causes)

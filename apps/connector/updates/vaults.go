@@ -147,7 +147,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	}
 	switch changed := v.failing.set(string(provider), failure); {
 	case changed && failure != nil:
-		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err), "cause", errtext.Cause(err))
+		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err), "cause", errtext.PublicCause(err))
 	case changed && err == nil:
 		v.config.Log.Info("a vault's change feed is readable again after a failure", "provider", provider)
 	}

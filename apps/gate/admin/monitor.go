@@ -42,7 +42,7 @@ type Monitor struct {
 
 // health is the result of one readiness poll.
 type health struct {
-	checks readiness.List
+	checks readiness.CheckList
 	inodes inodes
 	// reserved is the URL path of the gate's own routes. It is the issuer's path followed by "dcann/". Until the issuer is known,
 	// the path is "/dcann/".
@@ -82,7 +82,7 @@ func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	asking, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	old := m.health.Load()
-	h := &health{reserved: old.reserved, checks: g.Checks(asking), inodes: scarcestInodes(m.dirs)}
+	h := &health{reserved: old.reserved, checks: g.ReadinessChecks(asking), inodes: scarcestInodes(m.dirs)}
 	if ctx.Err() != nil {
 		return
 	}
@@ -101,14 +101,14 @@ func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	}
 }
 
-// Checks returns the readiness checks from the last poll, plus a check that polling itself is not stuck.
-func (m *Monitor) Checks() readiness.List {
+// ReadinessChecks returns the readiness checks from the last poll, plus a check that polling itself is not stuck.
+func (m *Monitor) ReadinessChecks() readiness.CheckList {
 	last := m.health.Load().checks
 	err := m.CheckResponsive()
 	if err == nil && last == nil {
 		err = fmt.Errorf("the gate %w", readiness.ErrStarting)
 	}
-	return append(readiness.List{readiness.Fail.Check("responsive", err)}, last...)
+	return append(readiness.CheckList{readiness.Fail.Check("responsive", err)}, last...)
 }
 
 // CheckResponsive returns an error if no readiness poll has finished recently, as when the gate's disk hangs.

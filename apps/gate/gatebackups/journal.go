@@ -86,7 +86,7 @@ func linkChangeFiles(all []changeFile) changeFileTree {
 		return p.Whole || found
 	}
 
-	byOffset := backups.FilterJournalChangeFiles(intact, func(p changeFile) bool { return p.Length() > 0 })
+	byOffset := backups.FilterJournalChangeFiles(intact, func(p changeFile) bool { return p.JournalBytes() > 0 })
 	slices.SortStableFunc(byOffset, func(a, b changeFile) int { return cmp.Compare(a.End.Offset, b.End.Offset) })
 	for _, p := range byOffset {
 		if known, found := t.ending[p.End]; connects(p) && (!found || displaces(p, known)) {

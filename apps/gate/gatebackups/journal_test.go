@@ -409,7 +409,7 @@ func TestEncryptedChangeFileIsPreferredInBucket(t *testing.T) {
 	keys := filepath.Join(t.TempDir(), "credentials")
 	check(t, os.WriteFile(keys, []byte("[default]\naws_access_key_id = key\naws_secret_access_key = only-for-this-test\n"), 0o600))
 	f.choice.Bucket = s3.Options{Endpoint: bucket.URL, Region: "auto", SingleTry: true, CredentialsFile: keys}
-	catalog, err := f.choice.List(t.Context(), "s3://backups")
+	catalog, err := f.choice.ListBackups(t.Context(), "s3://backups")
 	if err != nil || len(catalog.JournalChanges) != 2 {
 		t.Fatalf("the bucket has the pieces %v, %v: expected two", catalog.JournalChanges, err)
 	}

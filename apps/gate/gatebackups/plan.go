@@ -194,7 +194,7 @@ func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Cata
 		c = withChangeFiles(c, more)
 	}
 
-	more, err := ch.List(ctx, p.folders...)
+	more, err := ch.ListBackups(ctx, p.folders...)
 	if err != nil {
 		ch.Say("WARNING: cannot look for later entries beside the plain copy: %v", err)
 	}
@@ -305,7 +305,7 @@ func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 // addJournal adds a journal to the plan. The location names either a live journal or one change file of a stored journal.
 func (p *RestorePlan) addJournal(ctx context.Context, location string) error {
 	if backups.IsJournalChangeFile(path.Base(location)) {
-		catalog, err := p.choice.List(ctx, backups.ParentLocation(location))
+		catalog, err := p.choice.ListBackups(ctx, backups.ParentLocation(location))
 		if err != nil {
 			return err
 		}

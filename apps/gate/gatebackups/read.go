@@ -190,7 +190,7 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 			f = f.WithSubstitutes(js.detour(p))
 		}
 
-		err := copyChangeFile(ctx, in, io.Discard, f, p.Length())
+		err := copyChangeFile(ctx, in, io.Discard, f, p.JournalBytes())
 		if backups.IsAccessError(err) {
 			return p, err
 		}
@@ -244,7 +244,7 @@ func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions [
 
 func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, changeFiles []changeFile) error {
 	for i, f := range backups.Prefetch(ctx, backups.EmbeddedFiles(changeFiles)) {
-		if err := copyChangeFile(ctx, in, w, f, changeFiles[i].Length()); err != nil {
+		if err := copyChangeFile(ctx, in, w, f, changeFiles[i].JournalBytes()); err != nil {
 			return err
 		}
 	}

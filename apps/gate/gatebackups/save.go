@@ -173,7 +173,7 @@ func (s saver) warnOfGap(last, next changeFile, journal *os.File) {
 
 func (s saver) putChangeFile(ctx context.Context, p changeFile, journal io.ReaderAt, stored []changeFile) (string, error) {
 	copyTo := func(w io.Writer) error {
-		if _, err := io.CopyN(w, io.NewSectionReader(journal, p.End.Offset-p.Length(), p.Length()), p.Length()); err != nil {
+		if _, err := io.CopyN(w, io.NewSectionReader(journal, p.End.Offset-p.JournalBytes(), p.JournalBytes()), p.JournalBytes()); err != nil {
 			return fmt.Errorf("cannot read the journal: %w", err)
 		}
 		return nil

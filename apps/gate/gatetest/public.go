@@ -20,7 +20,7 @@ func RunInSynctest(t *testing.T, test func(*testing.T)) {
 func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 	makeCoders.Do(func() {
 		w := NewForSynctest(t)
-		rogue.Must(w.Resolver().Resolve(t.Context(), string(w.NewPassport().ID)))
+		rogue.Must(w.NewResolver().Resolve(t.Context(), string(w.NewPassport().ID)))
 	})
 	synctest.Test(t, test)
 }

@@ -32,11 +32,13 @@ func (w *World) RestoreRegistry(backup *rogue.Registry) {
 
 // PublishChangesWithKey is like Update, but signs with the given rotation key instead of the first one.
 func (r *Record) PublishChangesWithKey(key jws.PrivateKey) {
-	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record}) })
+	r.w.publish(func() {
+		r.w.registry.SignAndAppendOperation(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record})
+	})
 }
 
 // DeactivateWithKey is like Deactivate, but signs with the given rotation key. The first rotation key can then undo the
 // deactivation.
 func (r *Record) DeactivateWithKey(key jws.PrivateKey) {
-	r.w.publish(func() { r.w.registry.Submit(key, registry.Content{Act: registry.Deactivate, ID: r.ID}) })
+	r.w.publish(func() { r.w.registry.SignAndAppendOperation(key, registry.Content{Act: registry.Deactivate, ID: r.ID}) })
 }

@@ -90,7 +90,7 @@ func (v *Vault) StartAnotherGate() *gate.Gate {
 	g, err := gate.New(v.w.T.Context(), c)
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })
-	g.Checks(v.w.T.Context()) // verify the provider's record now, before a test makes the registry fail
+	g.ReadinessChecks(v.w.T.Context()) // verify the provider's record now, before a test makes the registry fail
 	v.w.settle()
 	return g
 }
@@ -139,7 +139,7 @@ func (p Passport) AddStrand(v *Vault, strandID string, visibility registry.Visib
 func (p Passport) ReplaceStrand(removed, added registry.Digest) {
 	p.Strands = slices.DeleteFunc(append(slices.Clone(p.Strands), added), func(d registry.Digest) bool { return d == removed || d == "" })
 	slices.Sort(p.Strands)
-	p.Update()
+	p.PublishChanges()
 }
 
 // DraftGrant returns an unsigned grant to read purchases for 90 days.

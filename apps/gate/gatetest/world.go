@@ -177,8 +177,8 @@ func (w *World) AdvanceClock(d time.Duration) {
 // ExpireCaches advances the clock just far enough that gates refresh their cached records from the registry.
 func (w *World) ExpireCaches() { w.AdvanceClock(resolver.DefaultRefresh + time.Second) }
 
-// Resolver returns a new resolver for a client.
-func (w *World) Resolver() *resolver.Resolver {
+// NewResolver returns a new resolver for a client.
+func (w *World) NewResolver() *resolver.Resolver {
 	o := w.resolverOptions()
 	o.Refresh = -1
 	r := resolver.New(w.Trust, o)
@@ -249,14 +249,14 @@ func (w *World) create(content registry.Record, keyID string, use registry.Use) 
 	return r, grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
 }
 
-// Update publishes the record as it is now.
-func (r *Record) Update() {
-	r.w.publish(func() { r.w.registry.Change(r.ID, &r.Record) })
+// PublishChanges publishes the record as it is now.
+func (r *Record) PublishChanges() {
+	r.w.publish(func() { r.w.registry.UpdateOrDeactivate(r.ID, &r.Record) })
 }
 
 // Deactivate publishes the record's deactivation.
 func (r *Record) Deactivate() {
-	r.w.publish(func() { r.w.registry.Change(r.ID, nil) })
+	r.w.publish(func() { r.w.registry.UpdateOrDeactivate(r.ID, nil) })
 }
 
 // Accredit publishes an organisation's accreditation status and epoch.
@@ -268,7 +268,7 @@ func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
 func (r *Record) AddKey(keyID string, use registry.Use, alg jws.Algorithm) grant.Signer {
 	key := testkit.NewKeyWithAlgorithm(alg)
 	r.Keys = append(r.Keys, registry.Key{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}})
-	r.Update()
+	r.PublishChanges()
 	return grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
 }
 
@@ -314,8 +314,8 @@ func (w *World) Provider(endpoint string) Organisation {
 		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}})
 }
 
-// Attestor registers an attestor with this domain. It starts no server.
-func (w *World) Attestor(domain string) Organisation {
+// NewAttestor registers an attestor with this domain. It starts no server.
+func (w *World) NewAttestor(domain string) Organisation {
 	return w.organisation(registry.Record{Name: "Telecom", Domain: domain, Roles: []registry.Role{registry.RoleAttestor}})
 }
 

@@ -14,9 +14,9 @@ import (
 // This file implements "dcann gate check". It runs the contract tests (contract.go), and then probes the upstream for quirks that
 // the gate must work around.
 
-// Check tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
+// RunCompatibilityChecks tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
 // CheckResult with an error.
-func (v *Client) Check(ctx context.Context) []CheckResult {
+func (v *Client) RunCompatibilityChecks(ctx context.Context) []CheckResult {
 	if err := v.Ping(ctx); err != nil {
 		err = folder{Client: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)
 		return []CheckResult{{Test: "root", Err: err}}

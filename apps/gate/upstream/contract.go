@@ -25,7 +25,7 @@ var (
 	ErrNoScratch = errors.New("the upstream refuses the files of the gate's test")
 )
 
-// These test files have portable names, since a server may reject or change unusual names. Client.Check tests unusual names
+// These test files have portable names, since a server may reject or change unusual names. Client.RunCompatibilityChecks tests unusual names
 // separately.
 const (
 	// keptFile is never deleted by a test. Its name shares a prefix with the subfolder "sub/".

@@ -3,7 +3,7 @@
 //
 // The gate decides who may do what. This package makes sure that the upstream learns nothing about the gate's client except the
 // request itself, and that the client learns nothing about the upstream except the file. Client.Put and Client.Delete verify what
-// the upstream does. Client.VerifyListAndDelete tests the upstream's listings and deletions, and Client.Check also reports its
+// the upstream does. Client.VerifyListAndDelete tests the upstream's listings and deletions, and Client.RunCompatibilityChecks also reports its
 // quirks.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.

@@ -9,9 +9,9 @@ import (
 	"io"
 )
 
-// Check reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files, and returns
-// their names. An archive from an older browser wallet has no digests, so Check computes them.
-func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ error) {
+// DropDamagedFiles reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files, and returns
+// their names. An archive from an older browser wallet has no digests, so DropDamagedFiles computes them.
+func (r *Reader) DropDamagedFiles(ctx context.Context, s *Strand) (damaged []string, _ error) {
 	good := s.Files[:0]
 	for _, f := range s.Files {
 		e := r.entries[r.root+f.Entry]
@@ -68,7 +68,7 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 	return sum
 }
 
-// Content opens a file that has passed Check.
+// Content opens a file that has passed DropDamagedFiles.
 func (r *Reader) Content(f File) (io.ReadCloser, error) {
 	e := r.found[f.SHA256]
 	if e == nil {

@@ -105,7 +105,7 @@ func read(t *testing.T, path string) (map[string]string, error) {
 	defer r.Close()
 	s := r.Strand("s")
 	got := map[string]string{}
-	if damaged := must(r.Check(t.Context(), s)); damaged != nil {
+	if damaged := must(r.DropDamagedFiles(t.Context(), s)); damaged != nil {
 		return nil, fmt.Errorf("damaged: %v", damaged)
 	}
 

@@ -44,7 +44,7 @@ func (r *Reader) ArchiveReplacedFiles(ctx context.Context, path string, strands 
 	defer w.Close()
 
 	for _, from := range strands {
-		damaged, err := r.Check(ctx, from)
+		damaged, err := r.DropDamagedFiles(ctx, from)
 		if err != nil {
 			return "", err
 		}

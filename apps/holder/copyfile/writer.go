@@ -135,7 +135,7 @@ func (w *Writer) Commit(ctx context.Context, checkNewCopy func(*Reader) (outfile
 
 func (r *Reader) verify(ctx context.Context) error {
 	for _, s := range r.Strands {
-		if damaged, err := r.Check(ctx, s); err != nil {
+		if damaged, err := r.DropDamagedFiles(ctx, s); err != nil {
 			return err
 		} else if damaged != nil {
 			return fmt.Errorf("%s/%s is damaged", s.ID, damaged[0])

@@ -17,8 +17,8 @@ import (
 // Statement lists what companies owe the holder. The browser wallet computes the same statement, and the test vectors
 // in package offers check both.
 type Statement struct {
-	Lines  []Line  `json:"lines"`
-	Totals []Total `json:"totals"`
+	Lines  []Line         `json:"lines"`
+	Totals []CompanyTotal `json:"totals"`
 }
 
 // Line is one row of a Statement: the amount that one grant has earned so far.
@@ -41,8 +41,8 @@ type Line struct {
 	owed     *big.Int // in ten-thousandths of the currency unit
 }
 
-// Total is the money that one company owes in one currency.
-type Total struct {
+// CompanyTotal is the money that one company owes in one currency.
+type CompanyTotal struct {
 	Company   string      `json:"company"`
 	CompanyID registry.ID `json:"companyId"`
 	Owed      string      `json:"owed"`
@@ -84,7 +84,7 @@ func NewStatement(lines []Line) Statement {
 		listed[l.Grant] = true
 	}
 
-	var totals []Total
+	var totals []CompanyTotal
 	for n := range lines {
 		l := &lines[n]
 		l.Complete = l.Complete && (l.replaces == "" || listed[l.replaces])
@@ -93,10 +93,10 @@ func NewStatement(lines []Line) Statement {
 		}
 
 		i := slices.IndexFunc(totals,
-			func(t Total) bool { return t.CompanyID == l.CompanyID && t.Currency == l.Promise.Currency })
+			func(t CompanyTotal) bool { return t.CompanyID == l.CompanyID && t.Currency == l.Promise.Currency })
 		if i < 0 {
 			i = len(totals)
-			totals = append(totals, Total{l.Company, l.CompanyID, "", l.Promise.Currency, true, new(big.Int)})
+			totals = append(totals, CompanyTotal{l.Company, l.CompanyID, "", l.Promise.Currency, true, new(big.Int)})
 		}
 		t := &totals[i]
 		t.owed.Add(t.owed, l.owed)

@@ -106,7 +106,7 @@ func TestReaderWaitsUntilCommitIsDurable(t *testing.T) {
 		s.committing.Store(syncing)
 		var seen atomic.Bool
 		go func() {
-			_, err := storagetest.Get(t.Context(), s, "receipt")
+			_, err := storagetest.GetRow(t.Context(), s, "receipt")
 			seen.Store(err == nil)
 		}()
 		synctest.Wait()
@@ -258,7 +258,7 @@ func BenchmarkRows(b *testing.B) {
 		s = open(b, dir)
 		b.Run(fmt.Sprint(n, "/View"), func(b *testing.B) {
 			for b.Loop() {
-				if _, err := storagetest.Get(b.Context(), s, key(rand.IntN(n))); err != nil {
+				if _, err := storagetest.GetRow(b.Context(), s, key(rand.IntN(n))); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -44,14 +44,14 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 	if err := storagetest.PutRow(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)); !errors.Is(err, storage.ErrFull) {
 		t.Errorf("Update after a restart: got %v, want ErrFull", err)
 	}
-	if _, err := storagetest.Get(t.Context(), s, "revoked"); !errors.Is(err, storage.ErrNotFound) {
+	if _, err := storagetest.GetRow(t.Context(), s, "revoked"); !errors.Is(err, storage.ErrNotFound) {
 		t.Errorf("Get of the refused row: got %v, want ErrNotFound", err)
 	}
 
 	// Once space is freed, the store works again, and has lost nothing.
 	must(t, os.Remove(filler))
 	must(t, storagetest.PutRow(t.Context(), s, "revoked", strings.Repeat("x", 1<<20)))
-	_, err := storagetest.Get(t.Context(), s, "kept")
+	_, err := storagetest.GetRow(t.Context(), s, "kept")
 	must(t, err)
 }
 
@@ -122,16 +122,16 @@ func TestAcknowledgedWritesSurviveKill(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^TestAcknowledgedWritesSurviveKill$")
 	cmd.Env = append(os.Environ(), "BOLTDB_TEST_WRITER="+dir)
 	writer := proc.Start(t, cmd)
-	must(t, writer.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("200 keys", func() bool { return strings.Count(writer.Log(), "\n") >= 200 })))
-	if writer.Stop(os.Kill) != -1 {
+	must(t, writer.AwaitCondition(t.Context(), testkit.ConditionAsErrorFunc("200 keys", func() bool { return strings.Count(writer.CapturedOutput(), "\n") >= 200 })))
+	if writer.SignalAndWait(os.Kill) != -1 {
 		t.Fatal("the writer ended by itself")
 	}
 
 	// Every printed key is in the store.
 	s := open(t, dir)
-	keys := strings.Split(writer.Log(), "\n")
+	keys := strings.Split(writer.CapturedOutput(), "\n")
 	for _, key := range keys[:len(keys)-1] { // skip the last line, which is empty or cut off
-		if value, err := storagetest.Get(t.Context(), s, key); err != nil || value != key {
+		if value, err := storagetest.GetRow(t.Context(), s, key); err != nil || value != key {
 			t.Fatalf("acknowledged key %s: got %q, %v; want the key as its value", key, value, err)
 		}
 	}

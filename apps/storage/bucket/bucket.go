@@ -86,7 +86,7 @@ func Open(ctx context.Context, s3URL string, o Options) (*Store, error) {
 }
 
 func (s *Store) connect(o Options) (err error) {
-	s.client, err = s3.Connect(s3.Options{Endpoint: o.Endpoint, Region: o.Region, InstanceCredentials: o.InstanceCredentials,
+	s.client, err = s3.NewClient(s3.Options{Endpoint: o.Endpoint, Region: o.Region, InstanceCredentials: o.InstanceCredentials,
 		Setting: "bucket", Owner: "the gate"})
 	return asStorageError(err)
 }

@@ -12,7 +12,7 @@ import (
 const (
 	heartbeatPrefix   = "dcann-gate-mark-" // cannot collide with a blob name
 	maxHeartbeatBytes = 1 << 10
-	maxPruned         = 100 // the most versions that one PruneHeartbeat call removes
+	maxPruned         = 100 // the most versions that one DeleteOldHeartbeats call removes
 )
 
 // ReadHeartbeat implements storage.HeartbeatStore.
@@ -33,9 +33,9 @@ func (s *Store) WriteHeartbeat(ctx context.Context, owner, heartbeat string) err
 	return s.put(ctx, heartbeatPrefix+owner, strings.NewReader(heartbeat))
 }
 
-// PruneHeartbeat removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first failure.
+// DeleteOldHeartbeats removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first failure.
 // It needs the ListBucketVersions and DeleteObjectVersion permissions. Several gates may call it while they write heartbeats.
-func (s *Store) PruneHeartbeat(ctx context.Context, owner string) (removedVersions int, _ error) {
+func (s *Store) DeleteOldHeartbeats(ctx context.Context, owner string) (removedVersions int, _ error) {
 	name := heartbeatPrefix + owner
 	key := path.Join(s.prefix, name)
 	options := minio.ListObjectsOptions{Prefix: key, WithVersions: true, MaxKeys: maxPruned + 1}

@@ -30,7 +30,7 @@ func TestOldHeartbeatVersionsArePruned(t *testing.T) {
 
 	prune := func(owner string, want int, wantText string) {
 		t.Helper()
-		if removed, err := allowed.PruneHeartbeat(ctx, owner); err != nil || removed != want {
+		if removed, err := allowed.DeleteOldHeartbeats(ctx, owner); err != nil || removed != want {
 			t.Fatalf("PruneHeartbeat(%s): got %d, %v; want %d", owner, removed, err, want)
 		}
 		if text, err := allowed.ReadHeartbeat(ctx, owner); err != nil || text != wantText {
@@ -49,7 +49,7 @@ func TestOldHeartbeatVersionsArePruned(t *testing.T) {
 	for _, owner := range []string{"a", "ab", "ab"} {
 		must(t, denied.WriteHeartbeat(ctx, owner, "last"))
 	}
-	if removed, err := denied.PruneHeartbeat(ctx, "a"); err == nil || removed != 0 {
+	if removed, err := denied.DeleteOldHeartbeats(ctx, "a"); err == nil || removed != 0 {
 		t.Fatalf("PruneHeartbeat without the permission: got %d, %v; want a refusal", removed, err)
 	}
 

@@ -49,7 +49,7 @@ type PostgresServer struct {
 func (s *PostgresServer) URL() string { return postgresURL("postgres", s.port) }
 
 // Crash stops the server immediately, without a checkpoint and without waiting for a standby.
-func (s *PostgresServer) Crash() { s.process.Stop(syscall.SIGQUIT) }
+func (s *PostgresServer) Crash() { s.process.SignalAndWait(syscall.SIGQUIT) }
 
 func postgresURL(database string, ports ...string) string {
 	return "postgres://gate:" + Password + "@127.0.0.1:" + strings.Join(ports, ",127.0.0.1:") + "/" + database + "?sslmode=disable"

@@ -18,7 +18,7 @@ import (
 func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) *proc.Process {
 	t.Helper()
 	p := proc.Start(t, cmd)
-	t.Cleanup(func() { p.Stop(stop) })
+	t.Cleanup(func() { p.SignalAndWait(stop) })
 	Must(t, p.AwaitCondition(t.Context(), func() error {
 		attempt, cancel := context.WithTimeout(t.Context(), testkit.WaitTimeout)
 		defer cancel()

@@ -46,8 +46,8 @@ func PutRow(ctx context.Context, rows storage.Rows, key, value string) error {
 	return rows.Update(ctx, func(tx storage.Tx) error { return tx.Put(key, []byte(value)) })
 }
 
-// Get reads one row.
-func Get(ctx context.Context, rows storage.Rows, key string) (value string, err error) {
+// GetRow reads one row.
+func GetRow(ctx context.Context, rows storage.Rows, key string) (value string, err error) {
 	err = rows.View(ctx, func(r storage.Reader) error {
 		found, err := r.Get(key)
 		value = string(found)
@@ -139,12 +139,12 @@ func limits(t *testing.T, a, b storage.Rows) {
 	_, _ = rand.NewChaCha8([32]byte{}).Read(longest) // random, so that no store can compress it
 	large := strings.Repeat(string(longest), 128)
 	Must(t, PutRow(t.Context(), a, string(longest), large))
-	if got, err := Get(t.Context(), b, string(longest)); err != nil || got != large {
+	if got, err := GetRow(t.Context(), b, string(longest)); err != nil || got != large {
 		t.Errorf("the longest key: %d bytes, %v", len(got), err)
 	}
 
 	Must(t, a.Update(t.Context(), func(tx storage.Tx) error { return tx.Put("nil", nil) }))
-	if got, err := Get(t.Context(), b, "nil"); err != nil || got != "" {
+	if got, err := GetRow(t.Context(), b, "nil"); err != nil || got != "" {
 		t.Errorf("a nil value: %q, %v", got, err)
 	}
 
@@ -152,7 +152,7 @@ func limits(t *testing.T, a, b storage.Rows) {
 		if PutRow(t.Context(), a, key, "v") == nil {
 			t.Errorf("a key of %d bytes was written", len(key))
 		}
-		if _, err := Get(t.Context(), b, key); !errors.Is(err, storage.ErrNotFound) {
+		if _, err := GetRow(t.Context(), b, key); !errors.Is(err, storage.ErrNotFound) {
 			t.Errorf("Get of a key of %d bytes: %v", len(key), err)
 		}
 	}
@@ -214,7 +214,7 @@ func lock(t *testing.T, a, b storage.Rows) {
 	}
 	wg.Wait()
 
-	if got, err := Get(t.Context(), b, "n"); err != nil || got != "96" {
+	if got, err := GetRow(t.Context(), b, "n"); err != nil || got != "96" {
 		t.Errorf("counted to %s (%v), want 96", got, err)
 	}
 }
@@ -244,7 +244,7 @@ func survivesPanic(t *testing.T, a, b storage.Rows) {
 	}()
 
 	Must(t, b.Update(t.Context(), increment))
-	if got, err := Get(t.Context(), a, "n"); err != nil || got != "1" {
+	if got, err := GetRow(t.Context(), a, "n"); err != nil || got != "1" {
 		t.Errorf("counted to %s (%v), want 1", got, err)
 	}
 }
@@ -273,10 +273,10 @@ func endedContext(t *testing.T, a, b storage.Rows) {
 	if err := PutRow(ctx, a, "k", "v"); !errors.Is(err, context.Canceled) {
 		t.Errorf("Update: %v", err)
 	}
-	if _, err := Get(ctx, a, "k"); !errors.Is(err, context.Canceled) {
+	if _, err := GetRow(ctx, a, "k"); !errors.Is(err, context.Canceled) {
 		t.Errorf("View: %v", err)
 	}
-	if _, err := Get(t.Context(), b, "k"); !errors.Is(err, storage.ErrNotFound) {
+	if _, err := GetRow(t.Context(), b, "k"); !errors.Is(err, storage.ErrNotFound) {
 		t.Errorf("after an Update with an ended context: %v", err)
 	}
 }

@@ -28,7 +28,7 @@ func TestConnectorCanBeMigratedToPostgres(t *testing.T) {
 		address := testkit.FreeAddress(t)
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
 			" --data "+f.file(name))...)
-		stop = func() { connector.Stop(os.Kill) }
+		stop = func() { connector.SignalAndWait(os.Kill) }
 		testkit.RetryUntilOK(t, func() error { return checkResponse("http://"+address+"/keys", `^200 .*"kid"`, 0) })
 
 		answer, err := http.Get("http://" + address + "/keys")

@@ -13,7 +13,7 @@ func TestWatchLosesNoChangeAfterSIGKILL(t *testing.T) {
 	checkWatchLosesNoChange(t, func(s *watchScene, _ *rand.Rand, meanwhile func()) string {
 		watch := startCommand(t, nil, s.args("")...)
 		meanwhile()
-		watch.Stop(os.Kill)
-		return watch.Log()
+		watch.SignalAndWait(os.Kill)
+		return watch.CapturedOutput()
 	})
 }

@@ -105,9 +105,9 @@ func (s *watchScene) pass(d time.Duration) {
 }
 
 func (s *watchScene) removeKey(id registry.ID) {
-	record := *s.home.Head(id).Record
+	record := *s.home.HeadOperation(id).Record
 	record.Keys = nil
-	s.home.Change(id, &record)
+	s.home.UpdateOrDeactivate(id, &record)
 	s.publish()
 }
 
@@ -140,7 +140,7 @@ func (s *watchScene) usable() map[registry.ID]string {
 
 	rows := map[registry.ID]line{}
 	var until time.Time
-	for text := range strings.Lines(s.watch.Log()) {
+	for text := range strings.Lines(s.watch.CapturedOutput()) {
 		var l line
 		if err := json.Unmarshal([]byte(text), &l); err != nil && text[0] == '{' {
 			s.t.Fatalf("%s: %v", text, err)
@@ -193,7 +193,7 @@ func (s *watchScene) expectRemovedKey(when string, id registry.ID, after time.Du
 
 func (s *watchScene) expectPrinted(text string, want bool) {
 	s.t.Helper()
-	if got := strings.Contains(s.watch.Log(), text); got != want {
+	if got := strings.Contains(s.watch.CapturedOutput(), text); got != want {
 		s.t.Fatalf("the output has %q: %t, want %t", text, got, want)
 	}
 }
@@ -208,9 +208,9 @@ func TestWatchSkipsUnchangedRecordsWhenReadingLog(t *testing.T) {
 		s.home.Skew = 2*time.Minute - 72*time.Hour
 		undoable := s.home.Create(rogue.PassportWithKeys())
 		for range 2 {
-			record := *s.home.Head(s.home.Alice).Record
+			record := *s.home.HeadOperation(s.home.Alice).Record
 			record.Rotation = []jws.Multikey{testkit.Key().Public().Multikey(), record.Rotation[0]}
-			s.home.Change(undoable, &record)
+			s.home.UpdateOrDeactivate(undoable, &record)
 		}
 		s.home.Skew = 0
 		for range enoughToFollow {
@@ -238,7 +238,7 @@ func TestWatchSkipsUnchangedRecordsWhenReadingLog(t *testing.T) {
 		s.pass(4 * time.Second)
 		s.expectUsable("after the provider's move", enoughToFollow, "https://new.example/")
 
-		s.watch.Stop(os.Interrupt)
+		s.watch.SignalAndWait(os.Interrupt)
 		s.pass(10 * time.Second)
 		s.expectUsable("after the command's end", 0, "")
 	})
@@ -321,14 +321,14 @@ func TestWatchUsesPollingIfCustomersAreFew(t *testing.T) {
 		s.expectRemovedKey("by a round", s.customers[0], 6*time.Second)
 		s.expectPrinted("following", false)
 		s.expectPrinted(`"fresh":false`, false)
-		if n := strings.Count(s.watch.Log(), `"event":"result"`); n != 11 {
+		if n := strings.Count(s.watch.CapturedOutput(), `"event":"result"`); n != 11 {
 			t.Errorf("%d results, want the first ten and one change", n)
 		}
 
 		s.home.refuses.Store(new("/"))
 		s.pass(90*time.Second - time.Since(s.sealed))
 		s.expectUsable("in an outage", 0, "")
-		s.watch.Stop(os.Interrupt)
+		s.watch.SignalAndWait(os.Interrupt)
 
 		// With --table, a new run prints all results again, although its state file already has them.
 		s.home.refuses.Store(nil)

@@ -176,11 +176,11 @@ func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 		p := newPerson(t, node.URL)
 		trust := p.writeFile("trust.txt", "log "+original.VerifierKey()+" "+node.URL+"\nquorum none\n")
 		watch := startCommand(t, nil, "watch", "--wallet", p.file("company"), "--trust", trust, "--answers", string(original.Alice))
-		defer watch.Stop(os.Interrupt)
+		defer watch.SignalAndWait(os.Interrupt)
 		expectOnce := func(text string) {
 			t.Helper()
 			time.Sleep(time.Minute)
-			if n := strings.Count(watch.Log(), text); n != 1 {
+			if n := strings.Count(watch.CapturedOutput(), text); n != 1 {
 				t.Fatalf("the output has %q %d times, want once", text, n)
 			}
 		}

@@ -112,7 +112,7 @@ func (p *person) serveLine(format string, args ...any) (restart func()) {
 
 	start()
 	return func() {
-		server.Stop(os.Interrupt)
+		server.SignalAndWait(os.Interrupt)
 		start()
 	}
 }

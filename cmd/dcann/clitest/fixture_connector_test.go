@@ -56,7 +56,7 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	rows := rogue.Must(boltdb.Open(filepath.Join(dir, "rows")))
 	t.Cleanup(func() { rows.Close() })
 	scope := login.Scope{Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Purpose: gatetest.Purpose}}
-	c := rogue.Must(connector.Open(ctx, connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.Resolver(), Trust: w.Trust,
+	c := rogue.Must(connector.Open(ctx, connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.NewResolver(), Trust: w.Trust,
 		Settings: connector.Settings{URL: "https://shop.example", Scopes: login.Scopes{"purchases": scope},
 			Applications: []customers.Application{{ID: "shop", Secret: exportSecret, Scopes: []string{"purchases"},
 				RedirectURIs: []string{"https://shop.example/back"}}}}}))

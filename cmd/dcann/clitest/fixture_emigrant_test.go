@@ -87,7 +87,7 @@ func (e *emigrant) start(country string) {
 
 // restoreNode stops a country's node, and restores its data from the backup.
 func (e *emigrant) restoreNode(country string) {
-	e.nodes[country].Stop(os.Interrupt)
+	e.nodes[country].SignalAndWait(os.Interrupt)
 	rogue.Must(0, os.RemoveAll(e.file(country+"/n1/data")))
 
 	// A restore records the machine's uptime, so it must see the same clocks as the node: see steadyClocks.

@@ -108,12 +108,12 @@ func (f *gateFixture) start(flags ...string) {
 // stop sends a signal to the gate, and returns its exit code, or -1 if the signal killed it.
 func (f *gateFixture) stop(signal os.Signal) int {
 	defer f.transport.CloseIdleConnections()
-	return f.processes[len(f.processes)-1].Stop(signal)
+	return f.processes[len(f.processes)-1].SignalAndWait(signal)
 }
 
 func (f *gateFixture) log() (all string) {
 	for _, life := range f.processes {
-		all += life.Log()
+		all += life.CapturedOutput()
 	}
 	return all
 }
@@ -149,7 +149,7 @@ func (f *gateFixture) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.URL.Host = to.Host
 	answer, err := f.transport.RoundTrip(r)
 	if err == nil {
-		f.contract.Check(r, answer)
+		f.contract.CheckResponse(r, answer)
 	}
 	return answer, err
 }
@@ -280,7 +280,7 @@ func (f *gateFixture) dataFile(name string) string { return filepath.Join(f.file
 const gateOpenAPI = "../../../apps/gate/admin/openapi.yaml"
 
 func readGateContract(t *testing.T) *contract.OpenAPISpec {
-	return contract.Read(t, gateOpenAPI, gateTemplate)
+	return contract.ReadOpenAPISpec(t, gateOpenAPI, gateTemplate)
 }
 
 var lastSegment = regexp.MustCompile(`^(/dcann/(places|grants|deleted)/)[^/]+$`)

@@ -121,7 +121,7 @@ func guardedCommands() map[string]*cobra.Command {
 	commands := workingCommands()
 	maps.DeleteFunc(commands, func(name string, c *cobra.Command) bool {
 		lists := slices.ContainsFunc([]string{"trust", "timeout", "retry"}, func(flag string) bool { return listsFlag(c, flag) })
-		return !lists || c.Annotations[cli.EffectAnnotation] == cli.Serves || unguarded[name] != ""
+		return !lists || c.Annotations[cli.SideEffectAnnotation] == cli.Serves || unguarded[name] != ""
 	})
 	return commands
 }

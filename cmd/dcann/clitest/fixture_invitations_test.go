@@ -76,7 +76,7 @@ func goLive(t *testing.T) *liveProvider {
 
 	p.gate = startCommand(t, nil, p.words("gate --config ./vault/gate.yaml --min-free 1MiB --lookups-per-second never")...)
 	p.runLine("org status --accreditation-key %s --status active %s", accreditation, p.id)
-	testkit.Eventually(t, "the gate is accredited", func() bool { return strings.Contains(p.gate.Log(), "standing=active") })
+	testkit.Eventually(t, "the gate is accredited", func() bool { return strings.Contains(p.gate.CapturedOutput(), "standing=active") })
 	return p
 }
 

@@ -65,7 +65,7 @@ func keepsAnswer(f *writerFixture, _, now string) bool {
 
 	known := true
 	seen := []recorddiff.Observation{{ID: registry.ID(f.vars["alice"]), Facts: recorddiff.Facts{}}}
-	err = state.Update(seen, func(_ int, first bool, _ []recorddiff.Change) error {
+	err = state.ReportAndSave(seen, func(_ int, first bool, _ []recorddiff.Change) error {
 		known = !first
 		return nil
 	})

@@ -70,7 +70,7 @@ func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, fl
 // killed.
 func (p *nodeProcess) stop(signal os.Signal) int {
 	defer p.client.Close()
-	return p.Stop(signal)
+	return p.SignalAndWait(signal)
 }
 
 // acknowledged is an operation that a registry has acknowledged.

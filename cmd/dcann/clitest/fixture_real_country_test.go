@@ -133,12 +133,12 @@ func (s *configuredServer) start(flags ...string) {
 			databases, _ := filepath.Glob(s.data + "/*.db")
 			return len(databases) > 0
 		}
-		return strings.Contains(s.running.Log(), "msg=ready")
+		return strings.Contains(s.running.CapturedOutput(), "msg=ready")
 	})
 	time.Sleep(time.Second)
 }
 
 func (s *configuredServer) stop() {
-	s.running.Stop(os.Interrupt)
+	s.running.SignalAndWait(os.Interrupt)
 	s.running = nil
 }

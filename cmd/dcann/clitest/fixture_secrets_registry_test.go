@@ -194,7 +194,7 @@ func leakNodeKey(t *testing.T) leak {
 		remedy: func() {
 			for _, flag := range []string{"--add-authority", "", "--drop-authorities"} {
 				p.runLine("cluster renew --dir ./D %s", flag)
-				rogue.Must(n1.Reload())
+				rogue.Must(n1.ReloadCertificates())
 			}
 		},
 		refusal: "did not accept this node.*unknown certificate authority",

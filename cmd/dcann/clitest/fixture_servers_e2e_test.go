@@ -146,12 +146,12 @@ func (s serverCase) checkProcess(t *testing.T) {
 	await(func() error {
 		return checkResponse(cmp.Or(ready.Monitor, ready.HTTP)+"/readyz", `(?s)^200 ok.*`+expired, 3)
 	})
-	await(testkit.ConditionAsErrorFunc("the log has the expiry", func() bool { return strings.Contains(p.Log(), expired) }))
+	await(testkit.ConditionAsErrorFunc("the log has the expiry", func() bool { return strings.Contains(p.CapturedOutput(), expired) }))
 
 	// The server survives SIGHUP, and serves a renewed certificate (serial number 2).
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
 	p.Signal(syscall.SIGHUP) // if the signal kills the server, the next check fails
-	await(testkit.ConditionAsErrorFunc("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
+	await(testkit.ConditionAsErrorFunc("the log has the signal", func() bool { return strings.Contains(p.CapturedOutput(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
 	// A damaged cache makes every lookup fail.
@@ -171,11 +171,11 @@ func (s serverCase) checkProcess(t *testing.T) {
 		await(func() error { return checkResponse(ready.HTTP+s.probePrefix+"/readyz", public, 2) })
 	}
 
-	code := p.Stop(syscall.SIGTERM)
+	code := p.SignalAndWait(syscall.SIGTERM)
 	if _, err := os.Stat(s.file("of-flag.json")); code != 0 || err == nil {
 		t.Errorf("after SIGTERM: %s, %v: expected exit code 0, and no ready file", cmd.ProcessState, err)
 	}
-	if err := jsonlog.Check(p.Log()); err != nil {
+	if err := jsonlog.ValidateLines(p.CapturedOutput()); err != nil {
 		t.Errorf("the log: %v", err)
 	}
 }

@@ -82,8 +82,8 @@ func unstartedServer(h http.Handler) *httptest.Server {
 
 // backgroundCommand is a command that runs concurrently with its test: a *proc.Process, or a goroutine in virtual time.
 type backgroundCommand interface {
-	Stop(os.Signal) (code int)
-	Log() string
+	SignalAndWait(os.Signal) (code int)
+	CapturedOutput() string
 }
 
 // inProcessCommand is a command that runs in a goroutine. Any signal stops it gracefully.
@@ -115,9 +115,9 @@ func startCommand(t testing.TB, env []string, args ...string) backgroundCommand 
 	}()
 
 	t.Cleanup(func() {
-		g.Stop(os.Interrupt)
+		g.SignalAndWait(os.Interrupt)
 		if t.Failed() {
-			t.Logf("dcann %s:\n%s", strings.Join(args, " "), g.Log())
+			t.Logf("dcann %s:\n%s", strings.Join(args, " "), g.CapturedOutput())
 		}
 	})
 	return g
@@ -129,13 +129,13 @@ func (g *inProcessCommand) Write(p []byte) (int, error) {
 	return g.log.Write(p)
 }
 
-func (g *inProcessCommand) Log() string {
+func (g *inProcessCommand) CapturedOutput() string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.log.String()
 }
 
-func (g *inProcessCommand) Stop(os.Signal) int {
+func (g *inProcessCommand) SignalAndWait(os.Signal) int {
 	g.interrupt()
 	<-g.done
 	return g.code

@@ -159,7 +159,7 @@ func BenchmarkGrantList(b *testing.B) {
 		content.Path = g.Paths[0]
 	}
 
-	h.check(walletdir.Write(h.file("wallet", "grants", string(g.Name)+".json"),
+	h.check(walletdir.WriteJSON(h.file("wallet", "grants", string(g.Name)+".json"),
 		map[string]any{"v": 1, "grant": g.Text(), "company": "shop", "receipts": receipts}))
 
 	_, took, peak := h.run("grant", "list")

@@ -25,13 +25,13 @@ func (e *emigrant) useRealWindow(country string) {
 // pass stops the nodes, advances virtual time by d, renews the root zone, and restarts the nodes.
 func (e *emigrant) pass(d time.Duration) {
 	for _, node := range e.nodes {
-		node.Stop(os.Interrupt)
+		node.SignalAndWait(os.Interrupt)
 	}
 	time.Sleep(d)
 
 	keeper := startCommand(e.t, nil, e.words("zone keep --dir ./zone --data ./keeper --key ./online --http %s", freeAddress(e.t))...)
 	time.Sleep(time.Second)
-	keeper.Stop(os.Interrupt)
+	keeper.SignalAndWait(os.Interrupt)
 	for country := range e.nodes {
 		e.start(country)
 	}

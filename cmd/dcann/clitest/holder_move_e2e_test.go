@@ -154,10 +154,10 @@ func TestWalletCanResumeMoveOfEarlierRelease(t *testing.T) {
 		// Remove the JSON members that older wallets did not write to the move's state file.
 		var note map[string]any
 		path := d.laptop.file("wallet/moves/purchases.json")
-		d.check(walletdir.Read(path, &note))
+		d.check(walletdir.ReadJSON(path, &note))
 		delete(note, "to")
 		delete(note, "fresh")
-		d.check(walletdir.Write(path, note))
+		d.check(walletdir.WriteJSON(path, note))
 
 		d.laptop.upload("purchases/2026.json", "boots")
 		d.laptop.mustRun(d.moveArgs()...)

@@ -284,7 +284,7 @@ func (p *restartable) expect(outcome string) *restartable {
 	err := testkit.Poll(p.Context(), waitTimeout, func() error {
 		select {
 		case <-p.process.Done():
-			if got = fmt.Sprintf("exit %d: %s", p.process.Wait(), p.process.Log()); !want.MatchString(got) {
+			if got = fmt.Sprintf("exit %d: %s", p.process.Wait(), p.process.CapturedOutput()); !want.MatchString(got) {
 				p.Errorf("%s: expected %s", got, outcome)
 			}
 		default:

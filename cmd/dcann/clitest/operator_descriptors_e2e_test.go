@@ -53,7 +53,7 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 	}
 	node.expectOperations(acks)
 
-	if code := node.stop(syscall.SIGTERM); code != 0 || strings.Contains(node.Log(), "too many open files") {
-		t.Errorf("exit code %d\n%s\nexpected 0, and no lack of descriptors in the log", code, node.Log())
+	if code := node.stop(syscall.SIGTERM); code != 0 || strings.Contains(node.CapturedOutput(), "too many open files") {
+		t.Errorf("exit code %d\n%s\nexpected 0, and no lack of descriptors in the log", code, node.CapturedOutput())
 	}
 }

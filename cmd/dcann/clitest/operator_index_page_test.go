@@ -32,7 +32,7 @@ func TestResolverServesIndexPageWithWorkingLinks(t *testing.T) {
 		address := freeAddress(t)
 		resolver := startCommand(t, nil, "resolver", "--trust", trust, "--registry", node, "--data", p.file("data"),
 			"--listen", address, "--min-free", "1MiB")
-		defer resolver.Stop(os.Interrupt)
+		defer resolver.SignalAndWait(os.Interrupt)
 		p.mustRun("health", "--retry", "2m", "http://"+address)
 		expectIndexLinks(t, "http://"+address, "explorer/style.css", "explorer/home.js", "explorer/", "docs/", "openapi.yaml",
 			"explorer/log?country=xz")

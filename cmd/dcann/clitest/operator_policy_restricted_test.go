@@ -14,7 +14,7 @@ import (
 func TestPolicyUpdateWarnsIfKeyRightsChange(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")
-		e.nodes["xa"].Stop(os.Interrupt)
+		e.nodes["xa"].SignalAndWait(os.Interrupt)
 		// Restart the node without a root zone, because a root zone would have to list the new key.
 		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...)
 		next := func(flags string) []string { return e.words("policy next --key ./xa/accreditation.pem %s", flags) }

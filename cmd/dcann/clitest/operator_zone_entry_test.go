@@ -100,7 +100,7 @@ func TestZoneEntryRetiresKeyAbsentFromAllPolicies(t *testing.T) {
 		first, next := c.Logs[0].Key, c.Logs[1].Key
 		b.changePolicy("--key ./xa/accreditation.pem --checkpoint " + next)
 		b.writeFile("xa/n1/checkpoint-key.pem", string(rogue.Must(os.ReadFile(b.file("next")))))
-		b.nodes["xa"].Stop(os.Interrupt)
+		b.nodes["xa"].SignalAndWait(os.Interrupt)
 		b.start("xa")
 
 		c = b.decide(b.writeEntry("replaced", ""), "retired log key")

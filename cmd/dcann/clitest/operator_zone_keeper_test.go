@@ -40,18 +40,18 @@ func TestRebuiltKeeperFetchesNewerZoneFromNodes(t *testing.T) {
 		if !hasDecision(keep("early")) {
 			t.Error("the keeper is ready with an older zone than the node serves")
 		}
-		if strings.Contains(keeper.Log(), warning) {
-			t.Errorf("the keeper warns although the node has answered: %s", keeper.Log())
+		if strings.Contains(keeper.CapturedOutput(), warning) {
+			t.Errorf("the keeper warns although the node has answered: %s", keeper.CapturedOutput())
 		}
 
 		// A keeper that starts while all nodes are down catches up later.
-		e.nodes["xa"].Stop(os.Interrupt)
+		e.nodes["xa"].SignalAndWait(os.Interrupt)
 		late := keep("late")
 		if hasDecision(late) {
 			t.Fatal("the keeper has the decision although no node runs")
 		}
-		if !strings.Contains(keeper.Log(), warning) {
-			t.Errorf("the keeper does not warn that no node has answered: %s", keeper.Log())
+		if !strings.Contains(keeper.CapturedOutput(), warning) {
+			t.Errorf("the keeper does not warn that no node has answered: %s", keeper.CapturedOutput())
 		}
 		e.start("xa")
 		time.Sleep(70 * time.Second)

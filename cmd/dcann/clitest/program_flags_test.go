@@ -28,7 +28,7 @@ func TestEveryCommandHasEffectAnnotation(t *testing.T) {
 	t.Parallel()
 	effects := []string{cli.Reads, cli.Adds, cli.Commits, cli.Loses, cli.Emergency, cli.Serves}
 	for name, c := range workingCommands() {
-		if !slices.Contains(effects, c.Annotations[cli.EffectAnnotation]) {
+		if !slices.Contains(effects, c.Annotations[cli.SideEffectAnnotation]) {
 			t.Errorf("dcann %s declares no effect: give it the annotation cli.EffectAnnotation", name)
 		}
 		if hasYes := c.Flags().Lookup("yes") != nil; hasYes != cli.MayPrompt(c) {

@@ -35,7 +35,7 @@ func TestStartupFailureIsLoggedAsJSON(t *testing.T) {
 				}
 
 				code, log, last := fail("--log-format json")
-				if err := jsonlog.Check(log); err != nil || !strings.Contains(log, "PORT in the environment") {
+				if err := jsonlog.ValidateLines(log); err != nil || !strings.Contains(log, "PORT in the environment") {
 					t.Errorf("got %v for the log\n%s\nwant JSON with a warning about the variable", err, log)
 				}
 				var exit struct{ Level, Msg, Kind, Error string }

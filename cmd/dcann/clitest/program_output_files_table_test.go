@@ -165,7 +165,7 @@ func TestOutputNeverOverwritesKeyOrRecoverySheet(t *testing.T) {
 			for _, secret := range secrets {
 				p.expectExit(program.ExitUsage, "is never written over", append(line, secret)...)
 			}
-			if kind.Check("-") != nil {
+			if kind.CheckSafeToWrite("-") != nil {
 				p.expectExit(program.ExitUsage, "cannot go to standard output", append(line, "-")...)
 			}
 			checked++

@@ -93,7 +93,7 @@ func TestGrantsWorkWithRealServerProcesses(t *testing.T) {
 		return code != program.ExitUnavailable
 	})
 	for _, server := range slices.Backward(servers) {
-		if code := server.Stop(syscall.SIGTERM); code != program.ExitOK {
+		if code := server.SignalAndWait(syscall.SIGTERM); code != program.ExitOK {
 			t.Errorf("a server ends with exit code %d: expected 0", code)
 		}
 	}

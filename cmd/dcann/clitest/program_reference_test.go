@@ -76,7 +76,7 @@ func referenceSection(c *cobra.Command) string {
 	if global := program.FlagNames(help.GlobalFlags(c)); global != nil {
 		parts = append(parts, "Global flags: --"+strings.Join(global, " --"))
 	}
-	if effect := c.Annotations[cli.EffectAnnotation]; effect != "" {
+	if effect := c.Annotations[cli.SideEffectAnnotation]; effect != "" {
 		parts = append(parts, "Effect: "+effect)
 	}
 	section := fmt.Sprintf("\n## %s\n\n```text\n%s\n```\n", c.CommandPath(), strings.Join(parts, "\n\n"))

@@ -91,14 +91,14 @@ func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string
 	requireUsage(ts, neg, len(args) > 2 && args[1] == "dcann", "start NAME dcann …")
 	server := startCommand(s.T, s.env(ts), args[2:]...)
 	s.servers[args[0]] = server
-	ts.Defer(func() { server.Stop(os.Interrupt) }) // stop the server before its directory is removed
+	ts.Defer(func() { server.SignalAndWait(os.Interrupt) }) // stop the server before its directory is removed
 	synctest.Wait()
 }
 
 func (s *virtualScript) halt(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 1 && s.servers[args[0]] != nil, "halt NAME")
-	code := s.servers[args[0]].Stop(os.Interrupt)
-	fmt.Fprint(ts.Stderr(), s.servers[args[0]].Log())
+	code := s.servers[args[0]].SignalAndWait(os.Interrupt)
+	fmt.Fprint(ts.Stderr(), s.servers[args[0]].CapturedOutput())
 	if code != program.ExitOK {
 		ts.Fatalf("exit code %d: expected 0", code)
 	}

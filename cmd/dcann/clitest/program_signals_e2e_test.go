@@ -56,8 +56,8 @@ func TestSIGHUPAtStartupKillsCommandsButNotServers(t *testing.T) {
 			_, _ = w.WriteString("no-such-setting: 1\n") // the write fails if the signal killed the server
 			w.Close()
 		}
-		if got := p.Stop(syscall.Signal(0)); got != want {
-			t.Errorf("dcann %s: the exit code is %d, want %d: %s", line, got, want, p.Log())
+		if got := p.SignalAndWait(syscall.Signal(0)); got != want {
+			t.Errorf("dcann %s: the exit code is %d, want %d: %s", line, got, want, p.CapturedOutput())
 		}
 		w.Close()
 	}

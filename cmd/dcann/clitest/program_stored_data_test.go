@@ -423,13 +423,13 @@ func checkGateRollback(t *testing.T, _ string) {
 		g.backUp("--journal --min-free 0") // holders can still revoke
 		stale := filepath.Join(t.TempDir(), "stale.backup")
 		g.backUp("--stale --to " + stale)
-		held.Stop(os.Interrupt)
+		held.SignalAndWait(os.Interrupt)
 
 		scratch := filepath.Join(t.TempDir(), "rehearsal")
 		g.expectGate(program.ExitOK, "later revocations replayed: 1", "restore", "--rehearse", scratch, stale)
 	}
 
-	g.start(strings.Fields(acceptLoss.FindString(held.Log()))...)
+	g.start(strings.Fields(acceptLoss.FindString(held.CapturedOutput()))...)
 	g.stop(syscall.SIGTERM)
 	g.resultOf("config check %s", g.config).expect(program.ExitOK, "!"+willHold)
 	g.start()

@@ -91,7 +91,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	}
 
 	warnings := func() string {
-		checks := v.gate.Load().Checks(t.Context())
+		checks := v.gate.Load().ReadinessChecks(t.Context())
 		all, err := checks.Warnings(), checks.Err()
 		f.check(err)
 		return strings.Join(all, "\n")

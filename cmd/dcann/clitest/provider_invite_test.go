@@ -62,7 +62,7 @@ func TestGateCanInviteFiveHundredAccounts(t *testing.T) {
 			p.storage.addFolder("bob@example.org"))
 		expectFolder(bob, single, "health", "bob@example.org")
 
-		log := p.gate.Log()
+		log := p.gate.CapturedOutput()
 		if strings.Contains(log, codes["0"][:26]) || strings.Contains(log, "accounts/") || strings.Contains(log, "bob@") {
 			t.Errorf("the gate's log has a code or a folder:\n%s", log)
 		}
@@ -174,7 +174,7 @@ func TestGateCreatedByInitCanBeRestoredOnNewMachine(t *testing.T) {
 		customers := p.runLine("gate customer list --config ./vault/gate.yaml -o csv")
 		passport := regexp.MustCompile(`did:dcann:\w+:\w+`).FindString(customers)
 
-		p.gate.Stop(os.Interrupt)
+		p.gate.SignalAndWait(os.Interrupt)
 		if err := errors.Join(os.RemoveAll(p.file("vault/data")), os.RemoveAll(p.file("vault/journal"))); err != nil {
 			t.Fatal(err)
 		}
@@ -278,7 +278,7 @@ func TestGateReloadsItsSigningKey(t *testing.T) {
 		anna.runLine(addPublic+" --invitation %s", "before", p.runLine("gate invite --config ./vault/gate.yaml"))
 
 		p.writeFile("vault/sign.pem", textOf(p.file("next.pem")))
-		testkit.Eventually(t, "the gate has the new key", func() bool { return strings.Contains(p.gate.Log(), "signing key changed") })
+		testkit.Eventually(t, "the gate has the new key", func() bool { return strings.Contains(p.gate.CapturedOutput(), "signing key changed") })
 		p.runLine("org update --key ./vault/rotation.pem --replace ./next.pem %s", p.id)
 		anna.runLine(addPublic, "after") // would fail if the gate signed with the retired key
 	})
@@ -305,7 +305,7 @@ func TestProviderHelpExamplesWorkInProduction(t *testing.T) {
 				gate = startCommand(t, nil, c.words("%s", server)...)
 				id := regexp.MustCompile(`did:\S+`).FindString(printed)
 				c.runLine("org status --yes --accreditation-key ./accreditation.pem --status active %s", id)
-				testkit.Eventually(t, "the gate is accredited", func() bool { return strings.Contains(gate.Log(), "standing=active") })
+				testkit.Eventually(t, "the gate is accredited", func() bool { return strings.Contains(gate.CapturedOutput(), "standing=active") })
 				continue
 			}
 

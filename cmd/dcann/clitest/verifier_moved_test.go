@@ -29,7 +29,7 @@ func TestMovedPassportIsStillVerifiable(t *testing.T) {
 		e.expectStdoutContains("1 verified, 0 unverifiable, 0 unchecked", check...)
 
 		// Without the root zone, the node cannot verify the record, because it lacks the keys of the passport's earlier logs.
-		e.nodes["xa"].Stop(os.Interrupt)
+		e.nodes["xa"].SignalAndWait(os.Interrupt)
 		startCommand(t, nil, e.words("serve --config ./xa/n1/node.yaml")...)
 		e.expectStdoutContains("0 verified, 0 unverifiable, 1 unchecked", check...)
 	})

@@ -54,7 +54,7 @@ func readRows(it *pebble.Iterator, first, last merkle.Key) ([]row, error) {
 
 		r := row{key: merkle.Key(it.Key()[1:]), stored: true}
 		copy(r.inMap[sizeBytes:], value[:openingBytes])
-		r.opening = merkle.Row(r.inMap[:]).At(0)
+		r.opening = merkle.Row(r.inMap[:]).OpeningAt(0)
 		r.note = audit.DecodeSubjectState([audit.SubjectStateSize]byte(value[openingBytes:]))
 		rows = append(rows, r)
 	}

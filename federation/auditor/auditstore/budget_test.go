@@ -55,7 +55,7 @@ func closeStores(t *testing.T, stores []*Store) {
 // addSubject commits one new subject, which also verifies the stored subjects against the map.
 func addSubject(t *testing.T, s *Store) {
 	t.Helper()
-	head := s.Head()
+	head := s.LogPosition()
 	head.Size++
 	key := merkle.Key{byte(head.Size)}
 

@@ -96,7 +96,7 @@ type fixedHead struct {
 	Last, Seal       [merkle.LeafSize]byte // zeros if there is no such leaf
 }
 
-func encodeHead(h Head) []byte {
+func encodeHead(h LogPosition) []byte {
 	fixed := fixedHead{
 		Size: h.Size, Subjects: h.Subjects, LogRoot: h.LogRoot, MapRoot: h.mapRoot, Purpose: h.Purpose,
 		Last: [merkle.LeafSize]byte(h.Last.Bytes()), Seal: [merkle.LeafSize]byte(h.Seal.Bytes()),
@@ -108,14 +108,14 @@ func encodeHead(h Head) []byte {
 	return value
 }
 
-func decodeHead(value []byte) (Head, error) {
+func decodeHead(value []byte) (LogPosition, error) {
 	if len(value) == 0 || value[0] != formatVersion {
-		return Head{}, damaged("it has the format of another release")
+		return LogPosition{}, damaged("it has the format of another release")
 	}
 	var fixed fixedHead
 	n, err := binary.Decode(value[1:], binary.BigEndian, &fixed)
 	if err != nil {
-		return Head{}, damaged("its head is truncated")
+		return LogPosition{}, damaged("its head is truncated")
 	}
 
 	at := audit.Position{Size: fixed.Size}
@@ -124,5 +124,5 @@ func decodeHead(value []byte) (Head, error) {
 	for rest := value[1+n:]; len(rest) >= 32; rest = rest[32:] {
 		at.Policies = append(at.Policies, [32]byte(rest))
 	}
-	return Head{Position: at, LogRoot: fixed.LogRoot, Purpose: fixed.Purpose, Subjects: fixed.Subjects, mapRoot: fixed.MapRoot}, nil
+	return LogPosition{Position: at, LogRoot: fixed.LogRoot, Purpose: fixed.Purpose, Subjects: fixed.Subjects, mapRoot: fixed.MapRoot}, nil
 }

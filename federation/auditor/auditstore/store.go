@@ -30,8 +30,8 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
-// Head records the position in the log up to which the state is built. It is zero for an empty state.
-type Head struct {
+// LogPosition records the position in the log up to which the state is built. It is zero for an empty state.
+type LogPosition struct {
 	audit.Position
 	LogRoot merkle.Hash
 	Purpose [32]byte // an opaque tag in which the caller records why it built this state
@@ -44,7 +44,7 @@ type Head struct {
 // Store is the state of one log. It is not safe for concurrent use.
 type Store struct {
 	db      *database
-	head    Head
+	head    LogPosition
 	top     merkle.Map // set by LoadMap
 	flushed int64      // head.Size when the last flush was started
 }
@@ -104,8 +104,8 @@ func (s *Store) LoadMap(ctx context.Context) error {
 	return nil
 }
 
-// Head returns the head after the last commit.
-func (s *Store) Head() Head { return s.head }
+// LogPosition returns the head after the last commit.
+func (s *Store) LogPosition() LogPosition { return s.head }
 
 // Tile implements merkle.Tiles for the levels above 0.
 func (s *Store) Tile(t merkle.Tile) ([]byte, error) {

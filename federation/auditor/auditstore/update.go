@@ -55,9 +55,9 @@ func (u *Update) Edit(subject merkle.Key) (*merkle.Opening, *audit.SubjectState)
 	return &r.opening, &r.note
 }
 
-// Root returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does not match
+// MapRoot returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does not match
 // the map. The values that Edit has returned are therefore verified only once Root succeeds.
-func (u *Update) Root() (merkle.Hash, error) {
+func (u *Update) MapRoot() (merkle.Hash, error) {
 	slices.SortFunc(u.edited, compareKeys)
 	u.edited = slices.Compact(u.edited)
 	changes := make([]merkle.Change, len(u.edited))
@@ -87,8 +87,8 @@ func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
 }
 
 // Commit writes u, the new head, and the log's new tile hashes in one batch. It does not wait for the disk.
-func (s *Store) Commit(u *Update, head Head, newTileHashes []merkle.TileSegment) (err error) {
-	head.mapRoot, err = u.Root()
+func (s *Store) Commit(u *Update, head LogPosition, newTileHashes []merkle.TileSegment) (err error) {
+	head.mapRoot, err = u.MapRoot()
 	if err != nil {
 		return err
 	}

@@ -52,8 +52,8 @@ func head(kind byte, key string, value []byte) []byte {
 	return binary.AppendUvarint(append(binary.AppendUvarint([]byte{kind}, uint64(len(key))), key...), uint64(len(value)))
 }
 
-// End writes the last frame and flushes the output. It returns the first error of any write.
-func (f *Writer) End() error {
+// WriteEndFrame writes the last frame and flushes the output. It returns the first error of any write.
+func (f *Writer) WriteEndFrame() error {
 	f.WriteFrame(EndFrameKind, "", f.sum.Sum(nil))
 	if f.Err != nil {
 		return f.Err
@@ -82,9 +82,9 @@ func (r *Reader) MatchMagic(magic string) bool {
 	return string(line) == magic
 }
 
-// Next reads the next frame. The checksum is in the last frame, so earlier frames are unverified until that frame is read. Every
+// ReadFrame reads the next frame. The checksum is in the last frame, so earlier frames are unverified until that frame is read. Every
 // error wraps ErrDamaged.
-func (r *Reader) Next() (err error) {
+func (r *Reader) ReadFrame() (err error) {
 	if r.Kind, err = r.in.ReadByte(); err != nil {
 		return errors.Join(ErrDamaged, err)
 	}

@@ -17,13 +17,13 @@ func TestUptimeHistoryExcludesBackupsMadeWhileStopped(t *testing.T) {
 
 		before := later()
 		first := OpenUptimeHistory(data)
-		first.Update("timeline", 10)
+		first.ExtendCurrentPeriod("timeline", 10)
 		during := later()
 		first.Close()
 		stopped := later()
 
 		second := OpenUptimeHistory(data)
-		second.Update("timeline", 10)
+		second.ExtendCurrentPeriod("timeline", 10)
 		present := later()
 		expect := func(want bool, times map[string]time.Time) {
 			t.Helper()
@@ -37,7 +37,7 @@ func TestUptimeHistoryExcludesBackupsMadeWhileStopped(t *testing.T) {
 		expect(false, map[string]time.Time{"before": before, "between the runs": stopped, "the future": present.Add(time.Hour)})
 
 		// The store is rolled back while the server runs, but the runs file is not.
-		second.Update("timeline", 9)
+		second.ExtendCurrentPeriod("timeline", 9)
 		expect(false, map[string]time.Time{"the first run": during, "this run": present})
 
 		second.AcceptLossUntil(stopped)
@@ -51,13 +51,13 @@ func TestUptimeHistoryIncludesBackupsOfEarlierRelease(t *testing.T) {
 		data := t.TempDir()
 		made := time.Now().Add(-time.Hour).Truncate(time.Second)
 		if !inherited {
-			OpenUptimeHistory(data).Update("timeline", 1) // the current release does this before each backup
+			OpenUptimeHistory(data).ExtendCurrentPeriod("timeline", 1) // the current release does this before each backup
 		}
 		if err := OpenJournalTimestamp(data).Set(made); err != nil {
 			t.Fatal(err)
 		}
 
-		OpenUptimeHistory(data).Update("timeline", 1)
+		OpenUptimeHistory(data).ExtendCurrentPeriod("timeline", 1)
 		runs := OpenUptimeHistory(data)
 		if runs.IsExpectedBackupTime(made) != inherited || runs.IsExpectedBackupTime(made.Add(time.Second)) {
 			t.Errorf("inherited is %v, but the record is %+v", inherited, runs.stored)

@@ -30,11 +30,11 @@ type OpenAPISpec struct {
 
 	mu       sync.Mutex
 	compiler *jsonschema.Compiler
-	seen     map[string]bool // responses passed to Check, keyed by operation and status
+	seen     map[string]bool // responses passed to CheckResponse, keyed by operation and status
 }
 
-// Read reads an OpenAPI file. pathTemplateFor maps a request's path to the matching path template in the file.
-func Read(t testing.TB, path string, pathTemplateFor func(path string) string) *OpenAPISpec {
+// ReadOpenAPISpec reads an OpenAPI file. pathTemplateFor maps a request's path to the matching path template in the file.
+func ReadOpenAPISpec(t testing.TB, path string, pathTemplateFor func(path string) string) *OpenAPISpec {
 	c := &OpenAPISpec{t: t, path: path, template: pathTemplateFor, compiler: jsonschema.NewCompiler(), seen: map[string]bool{}}
 	text, err := os.ReadFile(path)
 	err = errors.Join(err, yaml.Unmarshal(text, &c.file))
@@ -78,8 +78,8 @@ func (c *OpenAPISpec) ResolveJSONPointer(pointer string) (map[string]any, string
 
 func member(name string) string { return "/" + strings.ReplaceAll(name, "/", "~1") }
 
-// Check fails the test if a response does not match the file. The response body can still be read afterwards.
-func (c *OpenAPISpec) Check(r *http.Request, actual *http.Response) {
+// CheckResponse fails the test if a response does not match the file. The response body can still be read afterwards.
+func (c *OpenAPISpec) CheckResponse(r *http.Request, actual *http.Response) {
 	operation := "#/paths" + member(c.template(r.URL.Path)) + member(strings.ToLower(r.Method))
 	response, pointer := c.ResolveJSONPointer(operation + "/responses/" + strconv.Itoa(actual.StatusCode))
 	if response == nil && actual.StatusCode >= 400 {
@@ -148,7 +148,7 @@ func (c *OpenAPISpec) validate(schema string, v any) error {
 	return compiled.Validate(v)
 }
 
-// FailOnUntestedResponses fails the test for each non-error response in the file that was never passed to Check.
+// FailOnUntestedResponses fails the test for each non-error response in the file that was never passed to CheckResponse.
 func (c *OpenAPISpec) FailOnUntestedResponses() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

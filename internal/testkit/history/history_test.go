@@ -160,7 +160,7 @@ func TestViolationsInHistoryAreClassified(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			s := &PassportHistory{ID: "did:dcann:xa:b", Events: tc.events}
-			v := Check(s, time.Second)
+			v := CheckConsistency(s, time.Second)
 			if v.Undecided {
 				t.Fatal("Check is undecided, want a result")
 			}
@@ -211,7 +211,7 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 				read.Seq = 1
 			}
 
-			v := Check(&PassportHistory{Events: append(events, read, with(read, func(e *RequestEvent) {
+			v := CheckConsistency(&PassportHistory{Events: append(events, read, with(read, func(e *RequestEvent) {
 				e.Call = ms(902)
 				e.Return = ms(903)
 			}))}, 5*time.Second)
@@ -247,10 +247,10 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			var l LogPositionChecker
-			if found := l.Add(one); len(found) > 0 {
+			if found := l.AddAndCheck(one); len(found) > 0 {
 				t.Fatalf("first passport: got the violations %v, want none", found)
 			}
-			if found := l.Add(&PassportHistory{ID: "two", Events: []RequestEvent{tc.other}}); len(found) != tc.want {
+			if found := l.AddAndCheck(&PassportHistory{ID: "two", Events: []RequestEvent{tc.other}}); len(found) != tc.want {
 				t.Errorf("got %v, want %d violations", found, tc.want)
 			}
 		})

@@ -8,16 +8,16 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Result is the outcome of Check for one passport's history.
+// Result is the outcome of CheckConsistency for one passport's history.
 type Result struct {
 	Violations []Violation
 	// Undecided is true if the search for a linearization timed out. The history must then be treated as unchecked.
 	Undecided bool
 }
 
-// Check checks the linearizability and freshness of one passport's history. All calls in the history must have ended. The timeout
+// CheckConsistency checks the linearizability and freshness of one passport's history. All calls in the history must have ended. The timeout
 // limits the search for a linearization; 0 means no limit.
-func Check(s *PassportHistory, timeout time.Duration) Result {
+func CheckConsistency(s *PassportHistory, timeout time.Duration) Result {
 	var v Result
 	ops := s.operations()
 	switch porcupine.CheckOperationsTimeout(model, ops, timeout) {

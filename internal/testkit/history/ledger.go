@@ -13,9 +13,9 @@ type LogPositionChecker struct {
 	of map[registry.OpID]uint64
 }
 
-// Add records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
+// AddAndCheck records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
 // one.
-func (l *LogPositionChecker) Add(s *PassportHistory) []Violation {
+func (l *LogPositionChecker) AddAndCheck(s *PassportHistory) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Check returns an error for the first invalid line. Each line must be one JSON object with time, level and msg, and no duplicate
+// ValidateLines returns an error for the first invalid line. Each line must be one JSON object with time, level and msg, and no duplicate
 // key. A key must have the same type on all lines, except that null is always allowed. Empty lines are skipped.
-func Check(logText string) error {
+func ValidateLines(logText string) error {
 	types := map[string]jsontext.Kind{}
 	for line := range strings.Lines(logText) {
 		if line == "\n" {

@@ -13,7 +13,7 @@ func TestMalformedJSONLogIsRejected(t *testing.T) {
 		start + `,"time":"1s"}`:                         false,
 		start + `,"a":"b"}` + "\n" + start + `,"a":{}}`: false,
 	} {
-		if err := Check(log); (err == nil) != isGood {
+		if err := ValidateLines(log); (err == nil) != isGood {
 			t.Errorf("%s: got %v, want it to be accepted: %t", log, err, isGood)
 		}
 	}

@@ -27,7 +27,7 @@ type Process struct {
 	close func()
 }
 
-// Launch starts cmd. If cmd.Stdout or cmd.Stderr is nil, that stream is captured for Process.Log. The caller must call Close.
+// Launch starts cmd. If cmd.Stdout or cmd.Stderr is nil, that stream is captured for Process.CapturedOutput. The caller must call Close.
 func Launch(cmd *exec.Cmd) (*Process, error) {
 	log, err := newLog()
 	if err != nil {
@@ -98,8 +98,8 @@ func (p *Process) Wait() int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// Stop sends a signal, and then calls Wait.
-func (p *Process) Stop(signal os.Signal) int {
+// SignalAndWait sends a signal, and then calls Wait.
+func (p *Process) SignalAndWait(signal os.Signal) int {
 	p.Signal(signal)
 	return p.Wait()
 }
@@ -131,8 +131,8 @@ func (p *Process) AwaitCondition(ctx context.Context, ready func() error) error 
 	return nil
 }
 
-// Log returns the process's captured output so far.
-func (p *Process) Log() string { return read(p.log) }
+// CapturedOutput returns the process's captured output so far.
+func (p *Process) CapturedOutput() string { return read(p.log) }
 
 // Describe describes the process for a failure message: its command line, its state and the end of its output.
 func (p *Process) Describe() string {
@@ -142,7 +142,7 @@ func (p *Process) Describe() string {
 		state = "ended with " + p.cmd.ProcessState.String()
 	default:
 	}
-	return fmt.Sprintf("%s %s. The end of its log:\n%s", commandLine(p.cmd), state, tail(p.Log()))
+	return fmt.Sprintf("%s %s. The end of its log:\n%s", commandLine(p.cmd), state, tail(p.CapturedOutput()))
 }
 
 func commandLine(cmd *exec.Cmd) string {

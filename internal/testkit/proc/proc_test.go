@@ -57,7 +57,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 				t.Fatal(err)
 			}
 			if how == "SIGKILL" {
-				parent.Stop(syscall.SIGKILL)
+				parent.SignalAndWait(syscall.SIGKILL)
 			}
 
 			stdin.Close()

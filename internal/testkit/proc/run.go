@@ -46,7 +46,7 @@ func Exec(ctx context.Context, cmd *exec.Cmd) (Result, error) {
 	}
 	p.Close()
 
-	r := Result{Stdout: read(stdout), Stderr: p.Log(), Code: cmd.ProcessState.ExitCode(), command: commandLine(cmd)}
+	r := Result{Stdout: read(stdout), Stderr: p.CapturedOutput(), Code: cmd.ProcessState.ExitCode(), command: commandLine(cmd)}
 	if err != nil {
 		return r, fmt.Errorf("%s: %w\n%s%s", r.command, err, tail(r.Stdout), tail(r.Stderr))
 	}

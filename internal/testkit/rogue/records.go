@@ -41,9 +41,9 @@ func (r *Registry) strandOf(id registry.ID) (strand registry.Disclosure, ok bool
 	return strand, ok
 }
 
-// Change updates a record that Create has added, or deactivates it if record is nil. An organisation must keep its name, roles
+// UpdateOrDeactivate updates a record that Create has added, or deactivates it if record is nil. An organisation must keep its name, roles
 // and domain.
-func (r *Registry) Change(id registry.ID, record *registry.Record) {
+func (r *Registry) UpdateOrDeactivate(id registry.ID, record *registry.Record) {
 	if record == nil {
 		r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: id})
 		return
@@ -51,27 +51,27 @@ func (r *Registry) Change(id registry.ID, record *registry.Record) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: id, Record: record})
 }
 
-// Submit signs an "update", "recover" or "deactivate" operation with the key, and appends it to the log. It sets c.Prev and
+// SignAndAppendOperation signs an "update", "recover" or "deactivate" operation with the key, and appends it to the log. It sets c.Prev and
 // c.Seq. It also sets c.Iat if that is 0.
-func (r *Registry) Submit(key jws.PrivateKey, c registry.Content) {
-	types := map[registry.Act]merkle.Type{registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
+func (r *Registry) SignAndAppendOperation(key jws.PrivateKey, c registry.Content) {
+	types := map[registry.Act]merkle.LeafType{registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
 		registry.Deactivate: merkle.TypeDeactivate}
 	r.operateBy(key, types[c.Act], c)
 }
 
-// Head returns the last operation of a record.
-func (r *Registry) Head(id registry.ID) *registry.Operation {
+// HeadOperation returns the last operation of a record.
+func (r *Registry) HeadOperation(id registry.ID) *registry.Operation {
 	return r.subjects[merkle.RecordKey(string(id))].head
 }
 
 // Accredit sets an organisation's status, with a signed statement that refers to the organisation's newest operation.
 func (r *Registry) Accredit(id registry.ID, status registry.OrgStatus, epoch uint64) {
-	t := map[registry.OrgStatus]merkle.Type{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
+	t := map[registry.OrgStatus]merkle.LeafType{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
 		registry.OrgRevoked: merkle.TypeRevoked}[status]
 	r.accredit(t, id, status, epoch)
 }
 
-func (r *Registry) accredit(t merkle.Type, id registry.ID, status registry.OrgStatus, epoch uint64) {
+func (r *Registry) accredit(t merkle.LeafType, id registry.ID, status registry.OrgStatus, epoch uint64) {
 	k := merkle.RecordKey(string(id))
 	s := r.subjects[k]
 	c := registry.StatusContent{Sub: id, Head: s.head.Name, Status: status, Epoch: epoch, Iat: r.tick().Unix()}

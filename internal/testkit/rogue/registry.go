@@ -140,29 +140,29 @@ func (r *Registry) passport() *registry.Record {
 }
 
 // AppendLeaf adds a leaf to the log and to the map, without checking any rule. It returns the leaf's salt.
-func (r *Registry) AppendLeaf(t merkle.Type, k merkle.Key, seq uint64, statement string) (salt proof.Bytes32) {
+func (r *Registry) AppendLeaf(t merkle.LeafType, k merkle.Key, seq uint64, statement string) (salt proof.Bytes32) {
 	rand.Read(salt[:])
 	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], statement...))))
 	s := r.subjects[k]
-	s.before, s.opening = s.opening, s.opening.Next(leaf)
+	s.before, s.opening = s.opening, s.opening.AfterLeaf(leaf)
 	r.leaves = append(r.leaves, leaf)
 	r.subjects[k] = s
 	return salt
 }
 
 // enter is like AppendLeaf, but also stores the signed object so that bundles include it.
-func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string) {
+func (r *Registry) enter(t merkle.LeafType, k merkle.Key, seq uint64, signed string) {
 	salt := r.AppendLeaf(t, k, seq, signed)
 	s := r.subjects[k]
 	s.entries = append(slices.Clip(s.entries), proof.Entry{Time: r.now, Salt: salt, JWS: signed})
 	r.subjects[k] = s
 }
 
-func (r *Registry) operate(t merkle.Type, c registry.Content) registry.ID {
+func (r *Registry) operate(t merkle.LeafType, c registry.Content) registry.ID {
 	return r.operateBy(r.key, t, c)
 }
 
-func (r *Registry) operateBy(key jws.PrivateKey, t merkle.Type, c registry.Content) registry.ID {
+func (r *Registry) operateBy(key jws.PrivateKey, t merkle.LeafType, c registry.Content) registry.ID {
 	if head := r.subjects[merkle.RecordKey(string(c.ID))].head; head != nil {
 		c.Prev = head.Name
 		c.Seq = head.Seq + 1
@@ -199,7 +199,7 @@ func (r *Registry) SetVaultEndpoint(url string) {
 }
 
 // SetVaultStatus sets the accreditation status of the built-in provider, r.Vault.
-func (r *Registry) SetVaultStatus(leafType merkle.Type, status registry.OrgStatus) {
+func (r *Registry) SetVaultStatus(leafType merkle.LeafType, status registry.OrgStatus) {
 	r.accredit(leafType, r.Vault, status, 1)
 }
 

@@ -41,7 +41,7 @@ func (s *Site) StopServer(name string, signal syscall.Signal) (commandLine strin
 	s.T.Helper()
 	p := s.Running[name]
 	delete(s.Running, name)
-	if code := p.Stop(signal); signal == syscall.SIGTERM && code != 0 {
+	if code := p.SignalAndWait(signal); signal == syscall.SIGTERM && code != 0 {
 		s.T.Fatalf("%s ended with exit code %d, want 0", name, code)
 	}
 	return strings.Join(p.Args, " ")
@@ -96,7 +96,7 @@ func (p *Process) StartAndAwaitReady() (url string) {
 func (p *Process) Shutdown() {
 	p.site.T.Helper()
 	defer p.Close()
-	if code := p.Stop(syscall.SIGTERM); code != 0 {
+	if code := p.SignalAndWait(syscall.SIGTERM); code != 0 {
 		p.site.T.Fatalf("%s ended with exit code %d after SIGTERM, want 0", p.Name, code)
 	}
 }

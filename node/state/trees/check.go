@@ -10,13 +10,13 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Check verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from the map's rows, and compares
-// both with what is stored. If the log ends in a seal, the map's root must also match the root in that seal. Last, Check verifies
+// VerifyStored verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from the map's rows, and compares
+// both with what is stored. If the log ends in a seal, the map's root must also match the root in that seal. Last, VerifyStored verifies
 // the links, which are intermediate hashes stored to speed up proofs.
 //
 // The readLeaves function must return at least one leaf, beginning at the given position. The contents of r must not change
 // during the call.
-func Check(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]merkle.Leaf, error)) error {
+func VerifyStored(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]merkle.Leaf, error)) error {
 	stored, err := Load(r)
 	if err != nil {
 		return err
@@ -92,16 +92,16 @@ func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) 
 	}
 	defer rows.close()
 
-	rebuilt, err := merkle.BuildMap(t.Map.Size(), cancelableRows{rows, ctx}, nil)
+	rebuilt, err := merkle.BuildMap(t.Map.LogSize(), cancelableRows{rows, ctx}, nil)
 	switch {
 	case err != nil:
 		return fmt.Errorf("cannot rebuild the Merkle map: %w", err)
 	case rebuilt.Root() != t.Map.Root():
 		return fmt.Errorf("the database is inconsistent: the Merkle map at log size %d has the root %s, but its rows hash to %s",
-			t.Map.Size(), t.Map.Root(), rebuilt.Root())
+			t.Map.LogSize(), t.Map.Root(), rebuilt.Root())
 	case t.Log.Size() > 0 && last.Type() == merkle.TypeSeal && merkle.Hash(last.Subject()) != rebuilt.Root():
 		return fmt.Errorf("the database is inconsistent: the Merkle map at log size %d has the root %s, but the log records %s",
-			t.Map.Size(), rebuilt.Root(), merkle.Hash(last.Subject()))
+			t.Map.LogSize(), rebuilt.Root(), merkle.Hash(last.Subject()))
 	}
 	return nil
 }

@@ -43,13 +43,13 @@ func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 	}
 	defer func() { _ = rows.close() }()
 
-	size := after.Map.Size()
+	size := after.Map.LogSize()
 	scanned, err := merkle.BuildMap(size, rows, nil)
 	if err != nil || scanned.Root() != after.Map.Root() {
 		t.Errorf("the rows give the root %s, %v, want %s", scanned.Root(), err, after.Map.Root())
 	}
 	_, row, err := rows.Seek(leaves[0].Subject())
-	if count := row.At(size).Count; err != nil || count != 2 {
+	if count := row.OpeningAt(size).Count; err != nil || count != 2 {
 		t.Errorf("a changed subject has %d leaves, %v, want 2", count, err)
 	}
 }

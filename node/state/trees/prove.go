@@ -48,7 +48,7 @@ func (t Trees) PublishedMap(r pebble.Reader, unpublishedLeaves []merkle.Leaf) (m
 		if err != nil {
 			return m, err
 		}
-		changes = append(changes, merkle.Change{Key: l.Subject(), Opening: row.At(t.PublishedSize)})
+		changes = append(changes, merkle.Change{Key: l.Subject(), Opening: row.OpeningAt(t.PublishedSize)})
 	}
 	return t.Map.Update(t.PublishedSize, changes, rows, nil)
 }
@@ -119,7 +119,7 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	if err == nil && next.Count > before.Count+1 {
 		next.Chain, err = StrandChainHash(r, leaf.Subject(), before.Count+1)
 	}
-	if err == nil && next.Chain != before.Next(leaf).Chain {
+	if err == nil && next.Chain != before.AfterLeaf(leaf).Chain {
 		return damaged
 	}
 	return err

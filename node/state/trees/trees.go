@@ -148,12 +148,12 @@ func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Lea
 	for len(bySubject) > 0 {
 		subject := bySubject[0].Subject()
 		row := rows.row(subject)
-		opening := row.At(t.Log.Size())
+		opening := row.OpeningAt(t.Log.Size())
 		for ; len(bySubject) > 0 && bySubject[0].Subject() == subject; bySubject = bySubject[1:] {
 			if err := saveLink(b, opening, bySubject[0]); err != nil {
 				return nil, err
 			}
-			opening = opening.Next(bySubject[0])
+			opening = opening.AfterLeaf(bySubject[0])
 		}
 
 		changes = append(changes, merkle.Change{Key: subject, Opening: opening})

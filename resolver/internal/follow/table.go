@@ -125,7 +125,7 @@ func (t *LastChangeTable) insert(r VerifiedRange) {
 
 // changesOnlyItsSubject reports whether a leaf of this type affects only its own subject. It is an allowlist, so a new
 // leaf type is treated as affecting every answer until it is added here.
-func changesOnlyItsSubject(t merkle.Type) bool {
+func changesOnlyItsSubject(t merkle.LeafType) bool {
 	switch t {
 	case merkle.TypeCreate, merkle.TypeUpdate, merkle.TypeRecover, merkle.TypeDeactivate, merkle.TypeErase,
 		merkle.TypeTransfer, merkle.TypeMoved, merkle.TypeArrived,

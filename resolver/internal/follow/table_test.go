@@ -11,7 +11,7 @@ import (
 
 func subject(i int) merkle.Key { return merkle.RecordKey(strconv.Itoa(i)) }
 
-func newLeaf(t *testing.T, typ merkle.Type, i int) merkle.Leaf {
+func newLeaf(t *testing.T, typ merkle.LeafType, i int) merkle.Leaf {
 	leaf, err := merkle.NewLeaf(typ, subject(i), 0, 0, [32]byte{})
 	if err != nil {
 		t.Fatal(err)
@@ -22,7 +22,7 @@ func newLeaf(t *testing.T, typ merkle.Type, i int) merkle.Leaf {
 func rangeOf(t *testing.T, leaves []merkle.Leaf, from, to int64) VerifiedRange {
 	start, _ := merkle.Log{}.Append(leaves[:from]...)
 	end, _ := merkle.Log{}.Append(leaves[:to]...)
-	r, err := Verify(start, leaves[from:to], to, end.Root())
+	r, err := VerifyRange(start, leaves[from:to], to, end.Root())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,7 +36,7 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var leaves []merkle.Leaf
 	for range 500 {
-		types := append(slices.Repeat([]merkle.Type{merkle.TypeUpdate}, 100), merkle.TypePolicy, merkle.TypeCredentialRevoked)
+		types := append(slices.Repeat([]merkle.LeafType{merkle.TypeUpdate}, 100), merkle.TypePolicy, merkle.TypeCredentialRevoked)
 		leaves = append(leaves, newLeaf(t, types[random.IntN(len(types))], random.IntN(subjects)))
 	}
 

@@ -31,7 +31,7 @@ func ParseHighWaterMark(raw []byte) (c HighWaterMark, ok bool) {
 	r := bytes.NewBuffer(raw)
 	copy(c.Chain[:], r.Next(len(c.Chain)))
 	status, _ := r.ReadByte()
-	c.Status = merkle.Status(status)
+	c.Status = merkle.SubjectStatus(status)
 	c.Count, _ = binary.ReadUvarint(r)
 	c.TimelineNumber, _ = binary.ReadUvarint(r)
 	var err error

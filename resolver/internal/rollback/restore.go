@@ -33,21 +33,21 @@ func (f SubjectFacts) WasRegistryRestored() bool {
 	return f.Known.Count > 0 && f.Known.TimelineNumber < f.Proved.TimelineNumber
 }
 
-// Verdict says what the resolver must do with a subject's newly proved state.
-type Verdict int
+// RestoreVerdict says what the resolver must do with a subject's newly proved state.
+type RestoreVerdict int
 
 // The results of JudgeAfterRestore.
 const (
-	Accept       Verdict = iota // merge the proved state into the high-water mark
-	Ignore                      // keep the known high-water mark
-	ChangeLost                  // a restore has lost a change
-	NeedsHistory                // fetch the record's history to decide
-	NeedsRepair                 // the history differs: call OutstandingRepairs to decide
+	Accept       RestoreVerdict = iota // merge the proved state into the high-water mark
+	Ignore                             // keep the known high-water mark
+	ChangeLost                         // a restore has lost a change
+	NeedsHistory                       // fetch the record's history to decide
+	NeedsRepair                        // the history differs: call OutstandingRepairs to decide
 )
 
 // JudgeAfterRestore compares a subject's newly proved state with its known high-water mark. It reports whether a change was lost
 // in a restore between the two proofs.
-func JudgeAfterRestore(f SubjectFacts) Verdict {
+func JudgeAfterRestore(f SubjectFacts) RestoreVerdict {
 	// A resolver that trusts a new log also accepts that log's policy and root zone version.
 	if !f.WasRegistryRestored() || f.Kind == Countrywide {
 		return Accept
@@ -89,11 +89,11 @@ func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
 // the record's mark from the last other country that hosted it, or zero.
 func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, markAbroad repair.Mark) (all repair.NeededRepairs) {
 	for _, mark := range marks {
-		needs := mark.Check(record)
+		needs := mark.RepairsNeededFor(record)
 		// A restore may have lost the passport's move abroad. If the passport has since returned to this country, the holder
 		// cannot repeat that move. Check the passport against the later mark from the other country instead.
 		if !needs.IsEmpty() && mark.IsMoveSupersededBy(markAbroad) {
-			needs = markAbroad.Check(record)
+			needs = markAbroad.RepairsNeededFor(record)
 		}
 		all = cmp.Or(all, needs)
 	}

@@ -38,7 +38,7 @@ func TestLostChangeIsDetectedAfterRestore(t *testing.T) {
 	longer := count(4, 2, 100)
 	for name, test := range map[string]struct {
 		facts SubjectFacts
-		want  Verdict
+		want  RestoreVerdict
 	}{
 		"a new subject":              {SubjectFacts{Kind: Record, Proved: shorter}, Accept},
 		"the same log":               {SubjectFacts{Kind: Record, Known: known, Proved: count(4, 1, 0)}, Accept},

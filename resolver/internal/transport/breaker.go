@@ -47,8 +47,8 @@ type probe struct {
 	done  chan struct{}
 }
 
-// Failure describes the outcome of a fetch, as the caller reports it to the Breaker. The zero value means success.
-type Failure struct {
+// FetchFailure describes the outcome of a fetch, as the caller reports it to the Breaker. The zero value means success.
+type FetchFailure struct {
 	Record  error     // returned to later callers for the same record; nil if the record needs no backoff
 	Country error     // returned to all callers once the breaker opens; nil if a node was reached
 	Began   time.Time // start of the fetch, by the breaker's clock
@@ -203,7 +203,7 @@ func (b *Breaker) leave(p *probe) {
 }
 
 // ReportFetchResult updates the breaker with the result of a fetch. It returns how long fetches of this record will be rejected.
-func (b *Breaker) ReportFetchResult(configID any, recordID string, failure Failure) (retryAfter time.Duration) {
+func (b *Breaker) ReportFetchResult(configID any, recordID string, failure FetchFailure) (retryAfter time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.scope != configID {

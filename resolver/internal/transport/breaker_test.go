@@ -10,7 +10,9 @@ import (
 	"time"
 )
 
-func unreached() Failure { return Failure{Record: io.EOF, Country: io.EOF, Began: time.Now()} }
+func unreached() FetchFailure {
+	return FetchFailure{Record: io.EOF, Country: io.EOF, Began: time.Now()}
+}
 
 // halfOpen returns a breaker whose backoff has just ended, so that the next fetch is the probe.
 func halfOpen(t *testing.T) *Breaker {
@@ -28,7 +30,7 @@ func TestHalfOpenBreakerBlocksCallersUntilProbeEnds(t *testing.T) {
 		ends               func(*Breaker)
 		admitted, rejected int64
 	}{
-		"it succeeds":        {func(b *Breaker) { b.ReportFetchResult("keys", "0", Failure{}) }, 5, 0},
+		"it succeeds":        {func(b *Breaker) { b.ReportFetchResult("keys", "0", FetchFailure{}) }, 5, 0},
 		"it fails":           {func(b *Breaker) { b.ReportFetchResult("keys", "0", unreached()) }, 0, 5},
 		"it is cancelled":    {func(*Breaker) {}, 1, 0},
 		"the keys are newer": {func(b *Breaker) { b.enterScope("new keys") }, 5, 0},
@@ -94,13 +96,13 @@ func TestWaitForHungProbeIsShorterUnderSteadyTraffic(t *testing.T) {
 	const deadline = 5 * time.Second
 	for name, c := range map[string]struct {
 		quiet     time.Duration // between the last rejection and the probe
-		meanwhile func(*Country)
+		meanwhile func(*CountryState)
 		waits     time.Duration
 	}{
-		"steady traffic":     {MinBackoff, func(*Country) {}, SilentProbeTimeout},
-		"after a quiet time": {5 * time.Second, func(*Country) {}, deadline},
-		"the node responds":  {MinBackoff, func(c *Country) { c.Node("a").received(Ordinary) }, deadline},
-		"the breaker closes": {MinBackoff, func(c *Country) { c.Breaker.ReportSuccess("keys") }, deadline},
+		"steady traffic":     {MinBackoff, func(*CountryState) {}, SilentProbeTimeout},
+		"after a quiet time": {5 * time.Second, func(*CountryState) {}, deadline},
+		"the node responds":  {MinBackoff, func(c *CountryState) { c.Node("a").received(Ordinary) }, deadline},
+		"the breaker closes": {MinBackoff, func(c *CountryState) { c.Breaker.ReportSuccess("keys") }, deadline},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			country := NewCountryState(time.Now)

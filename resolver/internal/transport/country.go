@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/stall"
 )
 
-// Country is the transport state of one registry. It is safe for concurrent use.
-type Country struct {
+// CountryState is the transport state of one registry. It is safe for concurrent use.
+type CountryState struct {
 	Limits  *FetchLimiter
 	Breaker *Breaker
 
@@ -28,12 +28,12 @@ type Country struct {
 }
 
 // NewCountryState returns the initial transport state for a registry. now is the circuit breaker's clock.
-func NewCountryState(now func() time.Time) *Country {
-	return &Country{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
+func NewCountryState(now func() time.Time) *CountryState {
+	return &CountryState{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
 }
 
 // Node returns the state of one of the country's servers.
-func (c *Country) Node(url string) *Node {
+func (c *CountryState) Node(url string) *Node {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
@@ -47,12 +47,12 @@ func (c *Country) Node(url string) *Node {
 
 // HedgeCounts returns the number of duplicates sent for stalled requests, and the number of parallel attempts started
 // because a node was slow.
-func (c *Country) HedgeCounts() (hedges, attempts uint64) {
+func (c *CountryState) HedgeCounts() (hedges, attempts uint64) {
 	return c.hedges.hedges(), c.attempts.hedges()
 }
 
 // WithIdleTimeout returns a context that is cancelled once all these nodes have been silent for the given duration.
-func (c *Country) WithIdleTimeout(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
+func (c *CountryState) WithIdleTimeout(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
 	all := make([]*stall.Activity, len(urls))
 	for i, url := range urls {
 		all[i] = &c.Node(url).activity
@@ -62,7 +62,7 @@ func (c *Country) WithIdleTimeout(ctx context.Context, limit time.Duration, urls
 
 // ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
 // during the probe.
-func (c *Country) ProbeIdleTime(configID any, nodeURLs []string) (idle time.Duration, running bool) {
+func (c *CountryState) ProbeIdleTime(configID any, nodeURLs []string) (idle time.Duration, running bool) {
 	idle, running = c.Breaker.probeAge(configID)
 	if !running {
 		return 0, false
@@ -81,7 +81,7 @@ const SilentProbeTimeout = shortestStall + 250*time.Millisecond
 
 // WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and
 // these nodes have sent nothing meanwhile.
-func (c *Country) WithProbeTimeout(ctx context.Context, configID any, nodeURLs []string) (_ context.Context, stop func()) {
+func (c *CountryState) WithProbeTimeout(ctx context.Context, configID any, nodeURLs []string) (_ context.Context, stop func()) {
 	if !c.Breaker.expectsFailure(configID) {
 		return ctx, func() {}
 	}

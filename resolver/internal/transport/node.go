@@ -30,7 +30,7 @@ const (
 
 // Node is the transport state of one node URL, which may be a load balancer in front of several machines.
 type Node struct {
-	country  *Country
+	country  *CountryState
 	activity stall.Activity
 
 	mu         sync.Mutex

@@ -84,7 +84,7 @@ func (n *Node) IsRateLimited() bool {
 }
 
 // IsThrottled reports whether any of these nodes is serving some requests while its rate limit rejects others.
-func (c *Country) IsThrottled(nodeURLs []string) bool {
+func (c *CountryState) IsThrottled(nodeURLs []string) bool {
 	return slices.ContainsFunc(nodeURLs, func(url string) bool {
 		n := c.Node(url)
 		return n.IsRateLimited() && n.hasJustResponded()
@@ -100,7 +100,7 @@ func (n *Node) hasJustResponded() bool {
 // leastLimited returns the index of the preferred node, unless that node is rate-limited. In that case it picks the node whose
 // rate limit ends first, so that new fetches use the quota of every URL. It skips nodes that have not responded recently, because
 // they may be down. Hedging will still try those nodes.
-func (c *Country) leastLimited(urls []string, preferred int) int {
+func (c *CountryState) leastLimited(urls []string, preferred int) int {
 	best := preferred
 	if !c.Node(urls[best]).IsRateLimited() {
 		return best

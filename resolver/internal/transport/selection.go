@@ -23,7 +23,7 @@ type AttemptFunc func(ctx context.Context, node int) AttemptOutcome
 // TryNodes tries the nodes in turn, starting at urls[firstIndex]. If an attempt is slow and the hedging budget allows it, the
 // next attempt runs in parallel. TryNodes returns the index of the node whose attempt succeeded or failed fatally. It returns -1
 // if there is no such node. It waits for all attempts to end.
-func (c *Country) TryNodes(ctx context.Context, urls []string, firstIndex int, attempt AttemptFunc) (winnerIndex int) {
+func (c *CountryState) TryNodes(ctx context.Context, urls []string, firstIndex int, attempt AttemptFunc) (winnerIndex int) {
 	began := time.Now()
 	hedges := claim{budget: &c.attempts}
 	mayHedge := func(slow int) bool { return hedges.take(c.hangs(urls, slow, began)) }
@@ -57,7 +57,7 @@ const hangsAfter = 10 * time.Second
 
 // hangs reports whether urls[i] has probably failed. If so, trying another node is a failover and needs no hedging budget. The
 // parameter "began" is the time at which the caller started waiting for the node.
-func (c *Country) hangs(urls []string, i int, began time.Time) bool {
+func (c *CountryState) hangs(urls []string, i int, began time.Time) bool {
 	silent := min(c.Node(urls[i]).activity.IdleFor(), time.Since(began))
 	if silent >= hangsAfter || c.Node(urls[i]).hasTimedOut() {
 		return true
@@ -69,7 +69,7 @@ func (c *Country) hangs(urls []string, i int, began time.Time) bool {
 }
 
 // PreferredNodeIndex returns the index of the node to try first.
-func (c *Country) PreferredNodeIndex(urls []string) int {
+func (c *CountryState) PreferredNodeIndex(urls []string) int {
 	c.mu.Lock()
 	preferred := max(0, slices.Index(urls, c.preferred))
 	c.mu.Unlock()
@@ -81,9 +81,11 @@ func (c *Country) PreferredNodeIndex(urls []string) int {
 }
 
 // SkipNode makes later calls start at the node after urls[nodeIndex].
-func (c *Country) SkipNode(urls []string, nodeIndex int) { c.prefer(urls[(nodeIndex+1)%len(urls)]) }
+func (c *CountryState) SkipNode(urls []string, nodeIndex int) {
+	c.prefer(urls[(nodeIndex+1)%len(urls)])
+}
 
-func (c *Country) prefer(url string) {
+func (c *CountryState) prefer(url string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.preferred = url

@@ -148,7 +148,7 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		err = s.Update([]Observation{{ID: "id", Facts: Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
+		err = s.ReportAndSave([]Observation{{ID: "id", Facts: Facts{"status": status}}}, func(_ int, first bool, changes []Change) error {
 			reported = fmt.Sprint(first, changes)
 			return failure
 		})

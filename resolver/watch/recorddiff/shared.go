@@ -53,7 +53,7 @@ func (path SharedResultsFile) LoadLastFacts(ids []registry.ID) (map[registry.ID]
 // Save stores lookup results in the shared file. Call it after their changes were reported.
 func (path SharedResultsFile) Save(observations []Observation) error {
 	return path.use(func(s *Store) error {
-		return s.Update(observations, func(int, bool, []Change) error { return nil })
+		return s.ReportAndSave(observations, func(int, bool, []Change) error { return nil })
 	})
 }
 

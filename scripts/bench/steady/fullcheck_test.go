@@ -39,7 +39,7 @@ func BenchmarkFullCheck(b *testing.B) {
 	check.Go(func() error {
 		defer done.Store(true)
 		began := time.Now()
-		out, err := node.Command("cluster", "check", "--full", "-o", "json", "--admin", "unix:"+node.Path("data/admin.sock"))
+		out, err := node.RunCommand("cluster", "check", "--full", "-o", "json", "--admin", "unix:"+node.Path("data/admin.sock"))
 		took = time.Since(began)
 		if err != nil {
 			return err
@@ -86,5 +86,5 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 	rogue.Must(0, node.SubmitAll(1, func(int) []byte { return change(size - 1) }))
 
 	rogue.Must(0, os.WriteFile(node.Path("ids"), []byte(strings.Join(ids, "\n")+"\n"), 0o600))
-	rogue.Must(node.Command("prove", "--retry", "1m", ids[size-1]))
+	rogue.Must(node.RunCommand("prove", "--retry", "1m", ids[size-1]))
 }

@@ -126,6 +126,6 @@ func (r *run) restartRound(n *measure.Node) ([]float64, error) {
 		return nil, err
 	}
 
-	used, err := n.Usage()
+	used, err := n.ResourceUsage()
 	return []float64{float64(took.Milliseconds()), float64(used.CPUTime.Milliseconds())}, err
 }

@@ -37,7 +37,7 @@ func (r *run) erasure() error {
 	if err != nil {
 		return err
 	}
-	before, err := r.node.Usage()
+	before, err := r.node.ResourceUsage()
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (r *run) erasure() error {
 		return err
 	}
 
-	after, err := r.node.Usage()
+	after, err := r.node.ResourceUsage()
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 	}
 	work.Go(func() {
 		for busy.Err() == nil { // an election can abort the command, which resumes its work when it is run again
-			out, _ := t.fleet.Command(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
+			out, _ := t.fleet.RunCommand(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
 				"--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
 			t.log.Info("fill", "output", out)
 		}

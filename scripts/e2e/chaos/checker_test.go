@@ -50,11 +50,11 @@ func (c *checker) drain() {
 }
 
 func (c *checker) judge(s *history.PassportHistory) {
-	v := history.Check(s, checkTimeout)
+	v := history.CheckConsistency(s, checkTimeout)
 
 	c.mu.Lock()
 	c.subjects = append(c.subjects, s)
-	found := append(v.Violations, c.ledger.Add(s)...)
+	found := append(v.Violations, c.ledger.AddAndCheck(s)...)
 	if v.Undecided {
 		c.undecided++
 	}

@@ -121,9 +121,9 @@ func (t *trial) runLoadAndFaults(ctx context.Context) error {
 			enough()
 		}
 	})
-	var nodes []load.Node
+	var nodes []load.TargetNode
 	for _, n := range t.fleet.Nodes() {
-		nodes = append(nodes, load.Node{Name: n.Name, URL: n.URL()})
+		nodes = append(nodes, load.TargetNode{Name: n.Name, URL: n.URL()})
 	}
 	t.began = time.Now()
 	t.load = load.New(load.Config{Country: fleet.Country, Nodes: nodes, Desks: *desks, Rate: t.rate, Seed: *seed, Start: t.began,
@@ -230,7 +230,7 @@ func (t *trial) inspectLogFormat() error {
 		logs.Write(text[:bytes.LastIndexByte(text, '\n')+1]) // the node still runs, so its last line may be incomplete
 	}
 
-	if err := jsonlog.Check(logs.String()); err != nil {
+	if err := jsonlog.ValidateLines(logs.String()); err != nil {
 		t.checker.add(history.Violation{Kind: history.UnreadableLog, Detail: err.Error()})
 	}
 	return nil

@@ -80,7 +80,7 @@ func TestLeaderCannotApplyOperationWithBadSignature(t *testing.T) {
 			select {
 			case <-forger.Done():
 			case <-time.After(2 * sitetest.Timeout):
-				t.Fatalf("%s still runs with its forgery:\n%s", name, forger.Log())
+				t.Fatalf("%s still runs with its forgery:\n%s", name, forger.CapturedOutput())
 			}
 			honest = honest[:leader-1]
 		}

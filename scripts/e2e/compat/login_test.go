@@ -24,7 +24,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 
 	var note []string
 	err := p.AwaitCondition(ctx, func() error {
-		if note = loginNote.FindStringSubmatch(p.Log()); note == nil {
+		if note = loginNote.FindStringSubmatch(p.CapturedOutput()); note == nil {
 			return errors.New("it prints no address to log in at")
 		}
 		return nil

@@ -69,7 +69,7 @@ func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 		case onHit := <-reached:
 			onHit(p)
 		case <-p.Done():
-			return p.Log()
+			return p.CapturedOutput()
 		}
 	}
 }

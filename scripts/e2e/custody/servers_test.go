@@ -122,7 +122,7 @@ func (r *run) startGate(g *gate) {
 }
 
 func (r *run) stopGate(g *gate, how os.Signal) {
-	g.process.Stop(how)
+	g.process.SignalAndWait(how)
 	g.up = false
 	r.logf("STOP %s: %v", g.name, how)
 }

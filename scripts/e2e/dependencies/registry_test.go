@@ -33,7 +33,7 @@ func restoredRegistry(t *testing.T) fault {
 	f := s.startGate("")
 	f.inject = func() {
 		s.Run("backup --admin unix:registry/admin.sock --to xz.backup")
-		node.Stop(syscall.SIGTERM)
+		node.SignalAndWait(syscall.SIGTERM)
 		s.WriteFile("restored.yaml", "country: xz\ndata: restored\nmin-free: 1MiB\nlog-host: localhost\n"+
 			"checkpoint-key: registry/checkpoint-key.pem\nhttp: "+s.registry)
 		s.Run("restore --config restored.yaml xz.backup")

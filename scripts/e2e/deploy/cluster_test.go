@@ -62,12 +62,12 @@ func TestAlertsFireForNodeWarningAndSplitBrain(t *testing.T) {
 	// Split the registry. Recover n3 as a single-node cluster, and remove n1 and n2 from its configuration. Then restart n1 and
 	// n2.
 	for _, node := range nodes {
-		node.Stop(os.Kill)
+		node.SignalAndWait(os.Kill)
 	}
 	dcann("cluster recover --yes --config D/n3/node.yaml")
 	recovered := serve("n3")
 	dcann("cluster update-config --config D/n3/node.yaml --retry 2m")
-	recovered.Stop(os.Interrupt)
+	recovered.SignalAndWait(os.Interrupt)
 	serve("n3")
 	dcann("health --retry 2m http://" + targets[2])
 	returned := []*proc.Process{serve("n1"), serve("n2")}
@@ -79,7 +79,7 @@ func TestAlertsFireForNodeWarningAndSplitBrain(t *testing.T) {
 	}
 
 	for _, node := range returned {
-		node.Stop(os.Kill)
+		node.SignalAndWait(os.Kill)
 	}
 	p.awaitSeries(t, 0, split)
 }

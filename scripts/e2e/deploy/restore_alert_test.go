@@ -84,7 +84,7 @@ func TestFailedTestRestoreTriggersAlert(t *testing.T) {
 	expectQuiet()
 
 	// Corrupt the only full backup.
-	client, err := s3.Connect(s3.Options{Endpoint: endpoint})
+	client, err := s3.NewClient(s3.Options{Endpoint: endpoint})
 	check(t, err)
 	const garbage = "garbage"
 	_, err = client.Client.PutObject(t.Context(), "vault", strings.TrimPrefix(backup, "s3://vault/"), strings.NewReader(garbage),

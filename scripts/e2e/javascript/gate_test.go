@@ -128,8 +128,8 @@ func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, fau
 	}
 
 	scene := rogue.Must(json.Marshal(map[string]any{
-		"vault":   rogue.Must(w.Resolver().Resolve(t.Context(), string(vault.ID))),
-		"shop":    rogue.Must(w.Resolver().Resolve(t.Context(), string(shop.ID))),
+		"vault":   rogue.Must(w.NewResolver().Resolve(t.Context(), string(vault.ID))),
+		"shop":    rogue.Must(w.NewResolver().Resolve(t.Context(), string(shop.ID))),
 		"link":    rogue.Must(ask.Sign(shop.Signer, w.Now(), time.Hour)).Link("https://wallet.example/"),
 		"signers": signers,
 		"faulty":  faulty,

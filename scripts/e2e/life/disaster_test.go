@@ -27,7 +27,7 @@ type stateVersion struct {
 func (a *archive) loseAll() stateVersion {
 	lost := a.saveLastChanges()
 	for _, n := range a.Nodes() {
-		a.must(n.Wipe())
+		a.must(n.WipeData())
 	}
 
 	a.logf("all disks are lost at index %d", lost.Index)
@@ -39,7 +39,7 @@ func (a *archive) loseAll() stateVersion {
 func (a *archive) checkOlderBackup(backup string, lost stateVersion) {
 	n := a.Nodes()[0]
 	a.restore(n, lost, "--changes", backupDir, backup)
-	a.must(n.Wipe())
+	a.must(n.WipeData())
 }
 
 // checkRefusal checks that a restore without --timeline fails. Its error must list two timelines: that of production, and that of
@@ -131,7 +131,7 @@ func (a *archive) publishNewLog() {
 	a.must(durable.Replace(a.trustFile(), append([]byte(logLine.FindString(stated)), trust...), 0o600))
 
 	for _, s := range a.cosigners {
-		s.process.Stop(syscall.SIGTERM)
+		s.process.SignalAndWait(syscall.SIGTERM)
 		s.start(a.country)
 	}
 }

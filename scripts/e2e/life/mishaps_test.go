@@ -99,7 +99,7 @@ func (a *archive) killUpload() {
 	backup := proc.Start(a.t, cmd)
 
 	a.must(backup.AwaitCondition(a.ctx, testkit.ConditionAsErrorFunc("the upload is under way", func() bool { return thin.carried.Load() > 2*rate })))
-	if code := backup.Stop(os.Kill); code != -1 {
+	if code := backup.SignalAndWait(os.Kill); code != -1 {
 		a.must(fmt.Errorf("the backup has ended with code %d before it was killed", code))
 	}
 	thin.rate.Store(0)

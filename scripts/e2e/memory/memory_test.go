@@ -64,12 +64,12 @@ func TestNoWriteIsLostWhenStateExceedsMemory(t *testing.T) {
 		t.Fatalf("the node did not survive: %s", node.Describe())
 	default:
 	}
-	if strings.Contains(node.Log(), tooLittle) {
+	if strings.Contains(node.CapturedOutput(), tooLittle) {
 		t.Error("the node warns of too little memory, although it has enough")
 	}
 	node.dcann(t, "backup", "show", "backup")
 
-	node.Stop(syscall.SIGKILL)
+	node.SignalAndWait(syscall.SIGKILL)
 	node = serve(s, limit, "")
 	if found := node.countFound(t, "created"); found != creates {
 		t.Errorf("%d of %d acknowledged passports are there", found, creates)
@@ -126,7 +126,7 @@ func growRegistry(t *testing.T, s *sitetest.Site, minBytes int64) {
 	t.Helper()
 	node := serve(s, 1<<30, "")
 	filled := node.dcann(t, "bench", "fill", "-n", "10", "--ids", "first", "--accreditation-key", "data/accreditation.pem")
-	node.Stop(syscall.SIGTERM)
+	node.SignalAndWait(syscall.SIGTERM)
 
 	data := s.Path("data")
 	ids := e2e.Run(t, "", nil, "go", "run", "./scripts/bench/grow", "-data", data, "-provider", filled.Provider, "-n", "390000")

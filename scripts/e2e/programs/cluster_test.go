@@ -77,7 +77,7 @@ func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 	}
 
 	// Ctrl-C ends the script with 128 + SIGINT, and all nodes with it.
-	if code := r.Stop(os.Interrupt); code != 130 {
+	if code := r.SignalAndWait(os.Interrupt); code != 130 {
 		t.Errorf("exit code %d after Ctrl-C, want 130", code)
 	}
 

@@ -79,7 +79,7 @@ func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	front.setForged()
 
 	j.revoke("dan")
-	gate.Stop(syscall.SIGTERM)
+	gate.SignalAndWait(syscall.SIGTERM)
 	s.shell(t, `dcann key new --out own-2.pem
 		dcann org update --key own.pem --replace own-2.pem --yes "$own"
 		dcann prove "$own"`)
@@ -88,7 +88,7 @@ func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 
 	j.revoke("eve")
 	j.revoke("hal")
-	gate.Stop(syscall.SIGTERM)
+	gate.SignalAndWait(syscall.SIGTERM)
 	j.runAndExit(1, "a provider is down", "", "hal")
 	gate = s.startGate(t, "--http", address, "--sign-key", "own-2.pem", "--admin", "unix:own.sock")
 	front.failResumes.Store(true)
@@ -105,7 +105,7 @@ func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	j.revoke("joe")
 	j.wallet("kim", `grant renew --yes "Corner Shop"`)
 	j.revoke("kim")
-	gate.Stop(syscall.SIGTERM)
+	gate.SignalAndWait(syscall.SIGTERM)
 	s.shell(t, `rm -r own; dcann gate restore --data own --revocations own.journal own.backup`)
 	s.startGate(t, "--http", address, "--sign-key", "own-2.pem")
 	j.run("a restore", "gus", "fay joe kim")

@@ -121,6 +121,6 @@ func (s *fixture) testFlaskLogins(t *testing.T) {
 		if !strings.Contains(page, app.want) {
 			t.Errorf("after the login, %s shows %q, want %s", app.name, page, app.want)
 		}
-		server.Stop(os.Kill)
+		server.SignalAndWait(os.Kill)
 	}
 }

@@ -29,7 +29,7 @@ func TestKilledDemoLeavesNoUsableEnvFile(t *testing.T) {
 			return err
 		}))
 		proc.Output(t, exec.Command("sh", "-ec", `. "$1"; cp "$1" "$2"; curl -sf "$RESOLVER/v1/records/$customer"`, "sh", env, copied))
-		demo.Stop(os.Kill)
+		demo.SignalAndWait(os.Kill)
 
 		for _, file := range []string{env, env + ".json"} {
 			if _, err := os.Stat(file); err == nil {

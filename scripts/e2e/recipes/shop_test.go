@@ -62,7 +62,7 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	}
 
 	// Both sides rotate their keys, while the resolver still caches the old ones.
-	shop.Stop(os.Kill)
+	shop.SignalAndWait(os.Kill)
 	s.shell(t, `openssl ecparam -genkey -name prime256v1 -out next.pem
 		openssl pkey -in next.pem -pubout -out next.pub
 		dcann org update --key owner.pem --replace next.pub --yes "$1"

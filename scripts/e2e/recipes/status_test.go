@@ -79,7 +79,7 @@ func TestLibrariesAgreeOnGrantStatus(t *testing.T) {
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	eve := s.newHolderAt(t, own)
 	eve.run(t, `grant revoke "Corner Shop"`)
-	gate.Stop(syscall.SIGTERM)
+	gate.SignalAndWait(syscall.SIGTERM)
 	s.expect("a dead vault", dan.grant, "paused unreachable")
 	s.expect("a dead vault, 6 days after the expiry", dan.backdated(t, 6*24*time.Hour), "paused unreachable")
 	s.expect("a dead vault, 8 days after the expiry", dan.backdated(t, 8*24*time.Hour), "ended expired")
@@ -88,7 +88,7 @@ func TestLibrariesAgreeOnGrantStatus(t *testing.T) {
 	gate = s.startGate(t, gateFlags...)
 
 	// A restored gate serves at once, but has no copy of the root zone yet.
-	testkit.Eventually(t, "the gate has the root zone", func() bool { return strings.Contains(gate.Log(), "following the root zone") })
+	testkit.Eventually(t, "the gate has the root zone", func() bool { return strings.Contains(gate.CapturedOutput(), "following the root zone") })
 	s.expect("the vault is back", dan.grant, "active -")
 	s.expect("revoked, and lost in a restore", eve.grant, "ended revoked")
 

@@ -91,7 +91,7 @@ func TestGateStoresFilesInExampleUpstreamServer(t *testing.T) {
 	s.shell(t, erase, string(ben.grant.Iss))
 	expect("files after the erasure", stored(), "0")
 
-	gate.Stop(syscall.SIGTERM)
+	gate.SignalAndWait(syscall.SIGTERM)
 	noFolders.Store(true)
 	s.startGate(t, flags...)
 	unlisted := join()

@@ -37,7 +37,7 @@ func (s *site) getLink(account, flags string) error {
 	p := proc.Start(s.T, s.Command("link get --wait "+sitetest.Timeout.String()+" "+flags))
 	var address string
 	s.Must(p.AwaitCondition(s.T.Context(), func() error {
-		if address = strings.TrimSpace(loginAddress.FindString(p.Log())); address == "" {
+		if address = strings.TrimSpace(loginAddress.FindString(p.CapturedOutput())); address == "" {
 			return errors.New("it prints no address to log in at")
 		}
 		return nil

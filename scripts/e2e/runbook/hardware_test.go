@@ -40,7 +40,7 @@ func TestSigningWithHSMSurvivesSSHAgentRestart(t *testing.T) {
 	h.signIn()
 	h.expectOutput(readEmail, "ada@example.org")
 
-	h.agent.Stop(syscall.SIGTERM)
+	h.agent.SignalAndWait(syscall.SIGTERM)
 	for url, state := range map[string]string{
 		h.url("n1"): "ok", h.url("n2"): "ok", h.url("n3"): "ok",
 		h.witnessURL(): "not ready", gateMonitor: "ok", connectorMonitor: "not ready",

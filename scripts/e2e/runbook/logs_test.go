@@ -22,7 +22,7 @@ func awaitLog(s *sitetest.Site, name, pattern string) {
 	s.T.Helper()
 	line := regexp.MustCompile(pattern)
 	s.RetryUntilOK(func() error {
-		if !line.MatchString(s.Running[name].Log()) {
+		if !line.MatchString(s.Running[name].CapturedOutput()) {
 			return fmt.Errorf("%s has not logged %s", name, pattern)
 		}
 		return nil
@@ -59,9 +59,9 @@ func TestReplacingNodeCausesNoWarning(t *testing.T) {
 	s.StopServer("xa/n1", syscall.SIGTERM)
 	s.Run("cluster check --config xa/n2/node.yaml")
 
-	logs := removed.Log()
+	logs := removed.CapturedOutput()
 	for _, node := range s.Running {
-		logs += node.Log()
+		logs += node.CapturedOutput()
 	}
 	if found := warnings.FindAllString(logs, -1); found != nil {
 		t.Errorf("a healthy cluster has logged:\n%s", strings.Join(found, "\n"))
@@ -69,7 +69,7 @@ func TestReplacingNodeCausesNoWarning(t *testing.T) {
 
 	s.StopServer("xa/n4", syscall.SIGKILL)
 	s.RetryUntilOK(func() error {
-		if !strings.Contains(s.Running["xa/n2"].Log()+s.Running["xa/n3"].Log(), `level=WARN msg="member unreachable"`) {
+		if !strings.Contains(s.Running["xa/n2"].CapturedOutput()+s.Running["xa/n3"].CapturedOutput(), `level=WARN msg="member unreachable"`) {
 			return errors.New("no node warns about the dead voter")
 		}
 		return nil

@@ -196,7 +196,7 @@ func (s *server) stop() error {
 
 	node := s.process()
 	defer node.Close()
-	if node.Stop(syscall.SIGTERM) != 0 {
+	if node.SignalAndWait(syscall.SIGTERM) != 0 {
 		return errors.New(node.Describe())
 	}
 	return nil
@@ -234,4 +234,4 @@ func (d *workspace) loseDisk(names ...string) {
 }
 
 // log returns what a node has logged since its last start.
-func (d *workspace) log(name string) string { return d.servers[name].process().Log() }
+func (d *workspace) log(name string) string { return d.servers[name].process().CapturedOutput() }

@@ -26,7 +26,7 @@ func (d *workspace) watchWarnings() (expectNone func()) {
 	before := map[*proc.Process]int{}
 	for _, s := range d.servers {
 		for _, node := range s.processes() {
-			before[node] = len(node.Log())
+			before[node] = len(node.CapturedOutput())
 		}
 	}
 
@@ -35,7 +35,7 @@ func (d *workspace) watchWarnings() (expectNone func()) {
 		for name, s := range d.servers {
 			var log strings.Builder
 			for _, node := range s.processes() {
-				log.WriteString(node.Log()[before[node]:])
+				log.WriteString(node.CapturedOutput()[before[node]:])
 			}
 
 			for _, line := range warning.FindAllString(log.String(), -1) {

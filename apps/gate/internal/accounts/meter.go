@@ -48,8 +48,8 @@ func NewUsageMeter(s rows.Store, now, nowLowerBound func() time.Time) *UsageMete
 	return &UsageMeter{store: s, now: now, earliestNow: nowLowerBound, unsaved: map[registry.ID]traffic{}}
 }
 
-// Add adds to a customer's traffic counters in memory.
-func (m *UsageMeter) Add(holder registry.ID, bytesSent, bytesReceived int64) {
+// AddTraffic adds to a customer's traffic counters in memory.
+func (m *UsageMeter) AddTraffic(holder registry.ID, bytesSent, bytesReceived int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	old := m.unsaved[holder]
@@ -77,7 +77,7 @@ func (m *UsageMeter) Save(ctx context.Context) error {
 		}
 		if err != nil {
 			for _, holder := range holders {
-				m.Add(holder, counts[holder].sent, counts[holder].received)
+				m.AddTraffic(holder, counts[holder].sent, counts[holder].received)
 			}
 			return err
 		}
@@ -141,7 +141,7 @@ func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // Held includes the trash
-				m.Add(registry.ID(e.Key), 0, 0) // adds no traffic, but makes Save write the month's row with its peak
+				m.AddTraffic(registry.ID(e.Key), 0, 0) // adds no traffic, but makes Save write the month's row with its peak
 			}
 		}
 		return m.Save(ctx)
@@ -158,6 +158,6 @@ func (m *UsageMeter) RecordPeakStorage(ctx context.Context, holder registry.ID) 
 	if month, err := m.MonthDueForStorageScan(ctx); month == "" {
 		return err
 	}
-	m.Add(holder, 0, 0)
+	m.AddTraffic(holder, 0, 0)
 	return m.Save(ctx)
 }

@@ -35,8 +35,8 @@ type Profile struct {
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
 
-// Check validates the profile's label, plan and quotas.
-func (p Profile) Check() error {
+// Validate validates the profile's label, plan and quotas.
+func (p Profile) Validate() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
 			return grant.Errorf(vault.Invalid, "the customer's label or plan is invalid: expected one line of at most 200 characters")
@@ -151,7 +151,7 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 			if d.Name == "" { // a whole folder
 				t.Get(rows.PrefixStrandFolder+d.Path, &p)
 			}
-			over.Add(-1, p.Usage)
+			over.AddOrSubtract(-1, p.Usage)
 			waitStart = max(waitStart, d.Time)
 		}
 	}
@@ -166,10 +166,10 @@ func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) ti
 // account's Held total.
 func AddFolderUsage(t *rows.Txn, folder rows.Folder, liveChange, withTrashChange rows.Usage) {
 	a := t.Account(folder.Holder)
-	folder.Usage.Add(1, liveChange)
-	a.Held.Add(1, withTrashChange)
+	folder.Usage.AddOrSubtract(1, liveChange)
+	a.Held.AddOrSubtract(1, withTrashChange)
 	if folder.Deleted == "" {
-		a.Live.Add(1, liveChange)
+		a.Live.AddOrSubtract(1, liveChange)
 	}
 	t.Put(rows.PrefixStrandFolder+folder.Path, folder)
 	t.PutAccount(folder.Holder, a)

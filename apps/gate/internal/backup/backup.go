@@ -76,7 +76,7 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDi
 		}
 	}
 
-	return out.End()
+	return out.WriteEndFrame()
 }
 
 func createTemp(dirs []string) (*os.File, error) {

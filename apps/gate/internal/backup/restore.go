@@ -189,7 +189,7 @@ func ReadHeader(backup *frames.Reader) (h Header, _ error) {
 	if !backup.MatchMagic(backupMagic) {
 		return h, errors.New("this is not the backup of a gate")
 	}
-	if err := backup.Next(); err != nil || backup.Kind != frameHeader || cbor.Unmarshal(backup.Value, &h) != nil {
+	if err := backup.ReadFrame(); err != nil || backup.Kind != frameHeader || cbor.Unmarshal(backup.Value, &h) != nil {
 		return h, frames.ErrDamaged
 	}
 	return h, nil
@@ -262,7 +262,7 @@ func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
 // copyRows restores the rows. It stops at the first frame that is not a row, which is either a blob or the end of the backup.
 func (r *restore) copyRows(ctx context.Context) error {
 	for {
-		if err := r.backup.Next(); err != nil {
+		if err := r.backup.ReadFrame(); err != nil {
 			return err
 		}
 		if r.backup.Kind != frameRow {

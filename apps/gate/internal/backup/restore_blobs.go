@@ -37,7 +37,7 @@ func (r *restore) copyBlobs(ctx context.Context) error {
 		if err := r.copyBlob(ctx, erased); err != nil {
 			return err
 		}
-		if err := r.backup.Next(); err != nil {
+		if err := r.backup.ReadFrame(); err != nil {
 			return err
 		}
 	}
@@ -149,12 +149,12 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 
 // nextPart reads the blob's next frame, and the damage row that may precede it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
-	err := b.backup.Next()
+	err := b.backup.ReadFrame()
 	if err == nil && b.backup.Kind == frameRow && strings.HasPrefix(b.backup.Key, rows.PrefixDamage) {
 		if err := b.copyRow(ctx, b.backup.Key, b.backup.Value); err != nil {
 			return err
 		}
-		err = b.backup.Next()
+		err = b.backup.ReadFrame()
 	}
 
 	if err != nil || b.backup.Kind != frameBlob || b.backup.Key != b.name {

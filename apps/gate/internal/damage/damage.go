@@ -249,10 +249,10 @@ func (d *Tracker) ForEachDamagedFile(ctx context.Context, fn func(FileVersion, F
 	})
 }
 
-// Count returns the number of damaged files, without I/O.
-func (d *Tracker) Count() int64 { return d.count.Load() }
+// DamagedFileCount returns the number of damaged files, without I/O.
+func (d *Tracker) DamagedFileCount() int64 { return d.count.Load() }
 
-// RecountDamagedFiles counts the damaged files in the store, and updates the value that Count returns.
+// RecountDamagedFiles counts the damaged files in the store, and updates the value that DamagedFileCount returns.
 func (d *Tracker) RecountDamagedFiles(ctx context.Context) error {
 	var n int64
 	err := d.ForEachDamagedFile(ctx, func(FileVersion, File) error { n++; return nil })

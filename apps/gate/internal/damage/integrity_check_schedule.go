@@ -112,7 +112,7 @@ func (s *BackgroundIntegrityCheck) measure(ctx context.Context) (size rows.Usage
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
-				size.Add(1, a.Held)
+				size.AddOrSubtract(1, a.Held)
 			}
 		}
 		timeutil.Sleep(ctx, checkPause)

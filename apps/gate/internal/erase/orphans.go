@@ -43,7 +43,7 @@ func (c *LeftoverDataCleaner) findOrphans(ctx context.Context, batch erasureBatc
 		return err
 	}
 
-	err = c.Orphans.List(ctx, after, func(name, position string) error {
+	err = c.Orphans.EachBlobOrFolder(ctx, after, func(name, position string) error {
 		if erased.AnyOwnsBlob(path.Base(name)) {
 			err := c.Store.Update(ctx, rows.PrefixSuspect, func(t *rows.Txn) error { t.Put(rows.PrefixSuspect+name, true); return nil })
 			if err != nil {

@@ -331,7 +331,7 @@ func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, bod
 func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.FileLocation) (rows.Account, accounts.Quota) {
 	a := t.Account(at.Holder)
 	if old := t.File(at); old != nil {
-		a.Live.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
+		a.Live.AddOrSubtract(-1, rows.Usage{Files: 1, Bytes: old.Size})
 	}
 	return a, accounts.QuotaOf(t, s.Limits, at.Holder, s.Now())
 }

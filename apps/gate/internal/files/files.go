@@ -102,7 +102,7 @@ func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 			return err
 		}
 
-		a.Row.Appended.Add(1, rows.Usage{Files: 1, Bytes: body.BytesReceived()})
+		a.Row.Appended.AddOrSubtract(1, rows.Usage{Files: 1, Bytes: body.BytesReceived()})
 		if a.Row.Appended.Files > fs.Limits.Files || a.Row.Appended.Bytes > fs.Limits.Bytes {
 			return usedUp
 		}

@@ -37,9 +37,9 @@ type OrphanFinder struct {
 	Provider registry.ID
 }
 
-// List calls fn for every blob, or for every customer's folder at the upstream, orphaned or not. It returns errors.ErrUnsupported
+// EachBlobOrFolder calls fn for every blob, or for every customer's folder at the upstream, orphaned or not. It returns errors.ErrUnsupported
 // if the upstream cannot list the folders. A non-empty position resumes an earlier listing, as in storage.Blobs.
-func (o *OrphanFinder) List(ctx context.Context, position string, fn func(name, position string) error) error {
+func (o *OrphanFinder) EachBlobOrFolder(ctx context.Context, position string, fn func(name, position string) error) error {
 	if o.Blobs != nil {
 		return o.Blobs.ListFrom(ctx, position, fn)
 	}
@@ -111,7 +111,7 @@ func (o *OrphanFinder) referenced(ctx context.Context) (func(name string) bool, 
 // Find returns the orphans among the names for which include returns true.
 func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
 	var names []string
-	err := o.List(ctx, "", func(name, _ string) error {
+	err := o.EachBlobOrFolder(ctx, "", func(name, _ string) error {
 		if include(path.Base(name)) {
 			names = append(names, name)
 		}

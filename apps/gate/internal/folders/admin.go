@@ -83,7 +83,7 @@ func (ps *Service) EachFolder(ctx context.Context, filter Filter, fn func(Info) 
 		}
 
 		if filter.Gone {
-			holder := ps.Lookups.Get(ctx, p.Holder)
+			holder := ps.Lookups.LookUp(ctx, p.Holder)
 			if holder.Unproved != nil {
 				unproved = holder.Unproved
 			}

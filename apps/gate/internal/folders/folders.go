@@ -122,8 +122,8 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 
 	a.Customer = true
 	a.Removed = false
-	a.Live.Add(1, p.Usage)
-	a.Held.Add(1, p.Usage) // Held is Live plus the trash
+	a.Live.AddOrSubtract(1, p.Usage)
+	a.Held.AddOrSubtract(1, p.Usage) // Held is Live plus the trash
 	t.PutAccount(p.Holder, a)
 
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
@@ -318,7 +318,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 		return err
 	}
 	if len(p.Strands) > 0 { // the passport's record may list the folder's strand by now
-		holder := ps.Lookups.Get(ctx, p.Holder)
+		holder := ps.Lookups.LookUp(ctx, p.Holder)
 		err := lookups.RequireProved(holder.PartyIfFresh(lookups.MaxProofAge, ps.Now()))
 		if err != nil || p.FindRegisteredStrand(holder.Record) != nil {
 			return err
@@ -367,7 +367,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 			all.Places = append(all.Places, shown)
 		}
 
-		all.Grants, all.Next = ps.Grants.List(t, holder.ID, after)
+		all.Grants, all.Next = ps.Grants.ListHolderGrants(t, holder.ID, after)
 		return nil
 	}
 

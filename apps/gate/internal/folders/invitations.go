@@ -178,7 +178,7 @@ func (ps *Service) normalise(r accounts.InvitationRequest, classes classNames) (
 		}
 		r.Folders = append(r.Folders, folder)
 	}
-	return r, r.Profile.Check()
+	return r, r.Profile.Validate()
 }
 
 // classNames caches the vocabulary's name for each data class that the operator typed. A bulk list repeats a few classes, and

@@ -56,7 +56,7 @@ func (r *AcceptanceRenewer) BackgroundScans() []storewalk.Pass {
 		return []storewalk.Stage{storewalk.NewPrefixStage(r.Store, rows.PrefixHolderFolder, r.visit)}
 	}
 	all.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
-		if thefts := theftsOf(r.Lookups.Get(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
+		if thefts := theftsOf(r.Lookups.LookUp(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
 			return thefts, nil
 		}
 		return "", nil

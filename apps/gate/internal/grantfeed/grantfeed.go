@@ -113,12 +113,12 @@ func ParseCursor(text string) (Cursor, error) {
 // page could delay a revocation that follows.
 const maxChanges = 100
 
-// List returns the page of a company's grant feed that follows a cursor.
+// ReadPage returns the page of a company's grant feed that follows a cursor.
 //
 // If the store has lost writes since the cursor was issued, the feed is reset. By default the feed restarts from the beginning,
 // because a client may respond to a reset by discarding everything that it has read. With rewindOnlyToLoss, the feed rewinds only
 // to the start of the lost period, if that start is known.
-func (nf *Feed) List(ctx context.Context, company registry.ID, after Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
+func (nf *Feed) ReadPage(ctx context.Context, company registry.ID, after Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
 	read := func(t *rows.Txn) error {

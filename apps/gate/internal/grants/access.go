@@ -101,7 +101,7 @@ func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, tokenKe
 	f.Provider = provider.PartyIfFresh(maxAge, f.Now)
 	f.Holder = ac.Lookups.LookUpNoOlderThanAccount(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
 	if !content.Open() {
-		company := ac.Lookups.Get(ctx, content.Grantee.ID)
+		company := ac.Lookups.LookUp(ctx, content.Grantee.ID)
 		f.Grantee = ac.Lookups.RefreshIfEpochBelow(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)
 	}
 
@@ -192,7 +192,7 @@ func (ac *AccessChecker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptCon
 // of the same strand. Otherwise the waiting read signs the next receipt in the chain.
 func (ac *AccessChecker) RecordRead(ctx context.Context, a *Access) error {
 	for !a.Facts.Accesses.Reading(ac.Now()) {
-		if err := ac.ReadOnly.Check(); err != nil { // the store is being copied, and the copy would lack the receipt
+		if err := ac.ReadOnly.CheckWritable(); err != nil { // the store is being copied, and the copy would lack the receipt
 			return err
 		}
 

@@ -128,7 +128,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *
 		return nil
 	}
 
-	err = check(gs.Lookups.Get)
+	err = check(gs.Lookups.LookUp)
 	if err != nil && gs.Lookups.AllowLookup(from) { // the wallet may have seen a newer record of the company
 		err = check(gs.Lookups.LookUpFresh)
 	}
@@ -283,8 +283,8 @@ func (gs *Service) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string,
 	return signed.Granted, grant.CheckScope(&g.Content, &f)
 }
 
-// List returns a page of a holder's grants, and the cursor for the next page.
-func (gs *Service) List(t *rows.Txn, holder registry.ID, after string) (page []vault.Held, nextCursor string) {
+// ListHolderGrants returns a page of a holder's grants, and the cursor for the next page.
+func (gs *Service) ListHolderGrants(t *rows.Txn, holder registry.ID, after string) (page []vault.Held, nextCursor string) {
 	const maxItems = 500
 	for _, e := range rows.Scan[rows.RawValue](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
 		var row rows.Grant

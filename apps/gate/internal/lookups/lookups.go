@@ -197,8 +197,8 @@ func (ps *Resolver) AllowLookup(client limit.Source) bool {
 	return ps.ConsumeRateLimitToken(client) == 0
 }
 
-// Get returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
-func (ps *Resolver) Get(ctx context.Context, id registry.ID) *ResolvedRecord {
+// LookUp returns a record from the cache, or from its registry once the cache is older than resolver.Options.Refresh.
+func (ps *Resolver) LookUp(ctx context.Context, id registry.ID) *ResolvedRecord {
 	if p, ok := ps.parsed.Get(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
@@ -227,14 +227,14 @@ func (ps *Resolver) LookUpFresh(ctx context.Context, id registry.ID) *ResolvedRe
 	if !p.IsRegistryUnreachable() {
 		return p
 	}
-	return ps.Get(ctx, id)
+	return ps.LookUp(ctx, id)
 }
 
 // LookUpNoOlderThanAccount is like Get, but never returns a record older than the version stored in the given account. That
 // version is the newest that any of the provider's gates has seen. An older record could still list a key that the owner has
 // since removed.
 func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
-	p := ps.Get(ctx, id)
+	p := ps.LookUp(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(a) }
 	if !behind() {
 		return p

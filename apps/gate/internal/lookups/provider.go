@@ -100,7 +100,7 @@ func (pv *Provider) RequireIdentity(ctx context.Context) error {
 // Record returns the provider's record, and updates the gate's identity from it. It returns an error if the gate may not act for
 // the provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
 func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
-	p := pv.Lookups.Get(ctx, pv.ID)
+	p := pv.Lookups.LookUp(ctx, pv.ID)
 	if p.Unproved != nil {
 		return p, p.Unproved
 	}
@@ -122,7 +122,7 @@ func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
 // reloaded key, and while the provider's accreditation is pending. A new gate therefore starts serving within seconds of the
 // accreditation. RefreshRecord logs the provider's first status, and each change. Only one goroutine may call it.
 func (pv *Provider) RefreshRecord(ctx context.Context) {
-	if pv.Lookups.Get(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
+	if pv.Lookups.LookUp(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Lookups.LookUpFresh(ctx, pv.ID)
 	}
 	_, _ = pv.Record(ctx)

@@ -75,7 +75,7 @@ func CheckBucketNotInUse(ctx context.Context, blobs storage.Blobs, provider regi
 
 // heartbeatPruner is implemented by buckets that may keep old versions of the heartbeat object, such as a versioned bucket.
 type heartbeatPruner interface {
-	PruneHeartbeat(ctx context.Context, owner string) (removed int, _ error)
+	DeleteOldHeartbeats(ctx context.Context, owner string) (removed int, _ error)
 }
 
 // PruneOldHeartbeats removes old versions of the heartbeat object until ctx is cancelled. If its attempts remove nothing, it
@@ -93,7 +93,7 @@ func (o *DeletionGuard) PruneOldHeartbeats(ctx context.Context) {
 		}
 
 		// Errors are ignored: the bucket's health check warns if no lifecycle rule removes old versions.
-		removed, _ := bucket.PruneHeartbeat(ctx, rows.PassportAlias(o.Provider))
+		removed, _ := bucket.DeleteOldHeartbeats(ctx, rows.PassportAlias(o.Provider))
 		if removed > 0 {
 			pause = heartbeatInterval
 		} else {

@@ -10,8 +10,8 @@ import (
 // ReadOnlyMode is true if the gate rejects writes (gate.Config.ReadOnly).
 type ReadOnlyMode bool
 
-// Check returns the error for a write if the gate is read-only, and nil otherwise.
-func (r ReadOnlyMode) Check() error {
+// CheckWritable returns the error for a write if the gate is read-only, and nil otherwise.
+func (r ReadOnlyMode) CheckWritable() error {
 	if !r {
 		return nil
 	}

@@ -181,8 +181,8 @@ type Usage struct {
 	Places, Files, Bytes int64
 }
 
-// Add adds other to u if sign is 1, and subtracts other from u if sign is -1.
-func (u *Usage) Add(sign int64, other Usage) {
+// AddOrSubtract adds other to u if sign is 1, and subtracts other from u if sign is -1.
+func (u *Usage) AddOrSubtract(sign int64, other Usage) {
 	u.Places += sign * other.Places
 	u.Files += sign * other.Files
 	u.Bytes += sign * other.Bytes

@@ -20,9 +20,9 @@ const Lifetime = 5 * time.Minute
 const HowToFindGrantID = "A grant's name is the parameter 'grant' of the wallet's answer, 56 characters that begin with bciq. " +
 	"It is not the grant's text, its jti, or a hash of its whole text"
 
-// Bearer is the content of an access token. It states that the client has proved possession of the key. The token allows
+// BearerToken is the content of an access token. It states that the client has proved possession of the key. The token allows
 // nothing by itself: each request checks the grant and the key again.
-type Bearer struct {
+type BearerToken struct {
 	Scope   vault.Scope
 	client  registry.ID
 	Key     jws.Multikey
@@ -31,7 +31,7 @@ type Bearer struct {
 
 // Grant returns the grant ID in the token's scope. It returns false if the token is not scoped to a single grant, such as a
 // holder's token for their own data.
-func (b Bearer) Grant() (grant.Name, bool) {
+func (b BearerToken) Grant() (grant.Name, bool) {
 	text, ok := strings.CutPrefix(string(b.Scope), vault.ScopePrefix)
 	if !ok {
 		return "", false
@@ -41,7 +41,7 @@ func (b Bearer) Grant() (grant.Name, bool) {
 }
 
 // Sign returns the access token: an HMAC followed by the text that it authenticates, in base64. Service.ParseToken verifies it.
-func (b Bearer) Sign(secret []byte) string {
+func (b BearerToken) Sign(secret []byte) string {
 	text := fmt.Appendf(nil, "%s %s %s %d", b.Scope, b.client, b.Key, b.Expires)
 	return jws.EncodeBase64(append(mac(secret, text), text...))
 }

@@ -37,7 +37,7 @@ type UnauthenticatedCaller struct {
 // AuthenticatedCaller is a holder or a company with a valid token.
 type AuthenticatedCaller struct {
 	*lookups.ResolvedRecord // its registry record
-	Token                   Bearer
+	Token                   BearerToken
 	Account                 rows.Account
 	Holder                  bool // false for a company
 }
@@ -63,38 +63,38 @@ var errJWTAsToken = grant.Errorf(vault.Unauthorised,
 
 // ParseToken verifies the token in an Authorization header, and returns its content. The error is grants.ErrNoToken if the header
 // has no bearer token.
-func (tk *Service) ParseToken(ctx context.Context, authHeader string) (Bearer, error) {
+func (tk *Service) ParseToken(ctx context.Context, authHeader string) (BearerToken, error) {
 	scheme, token, _ := strings.Cut(authHeader, " ")
 	if !strings.EqualFold(scheme, "Bearer") {
-		return Bearer{}, grants.ErrNoToken
+		return BearerToken{}, grants.ErrNoToken
 	}
 
 	if strings.Count(token, ".") == 2 {
-		return Bearer{}, errJWTAsToken
+		return BearerToken{}, errJWTAsToken
 	}
 	raw, err := jws.DecodeBase64(strings.TrimSpace(token))
 	if err != nil || len(raw) < sha256.Size {
-		return Bearer{}, errUnknownToken
+		return BearerToken{}, errUnknownToken
 	}
 	sum := raw[:sha256.Size]
 	text := raw[sha256.Size:]
 	parts := strings.SplitN(string(text), " ", 4)
 	if len(parts) != 4 {
-		return Bearer{}, errUnknownToken
+		return BearerToken{}, errUnknownToken
 	}
 
-	b := Bearer{Scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), Key: jws.Multikey(parts[2])}
+	b := BearerToken{Scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), Key: jws.Multikey(parts[2])}
 	b.Expires, _ = strconv.ParseInt(parts[3], 10, 64)
 	if tk.Now().Unix() >= b.Expires {
-		return Bearer{}, grant.Errorf(vault.Unauthorised, "the token has expired: get a new one")
+		return BearerToken{}, grant.Errorf(vault.Unauthorised, "the token has expired: get a new one")
 	}
 
 	valid, err := tk.Secrets.verify(ctx, text, sum)
 	if err != nil {
-		return Bearer{}, err
+		return BearerToken{}, err
 	}
 	if !valid {
-		return Bearer{}, errUnknownToken
+		return BearerToken{}, errUnknownToken
 	}
 	return b, nil
 }
@@ -108,11 +108,11 @@ func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, fr
 	if !slices.Contains(scopes, b.Scope) {
 		return nil, grant.Errorf(vault.WrongScope, "this request needs a token with one of the scopes %v", scopes)
 	}
-	return tk.Verify(ctx, c.From, freshness, b)
+	return tk.VerifyTokenKey(ctx, c.From, freshness, b)
 }
 
-// Verify checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) Verify(ctx context.Context, from limit.Source, freshness ProofFreshness, token Bearer) (caller *AuthenticatedCaller, err error) {
+// VerifyTokenKey checks that the client's record still lists the key with which the token was obtained.
+func (tk *Service) VerifyTokenKey(ctx context.Context, from limit.Source, freshness ProofFreshness, token BearerToken) (caller *AuthenticatedCaller, err error) {
 	caller = &AuthenticatedCaller{Token: token, Holder: token.Scope == vault.ScopeHolder}
 	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(token.client), &caller.Account); err != nil {
 		return nil, err

@@ -48,7 +48,7 @@ func FuzzParseToken(f *testing.F) {
 	}
 
 	// The token expires at Unix time 2, and the clock is fixed at 1.
-	issued := Bearer{vault.ScopeHolder, "did", "key", 2}
+	issued := BearerToken{vault.ScopeHolder, "did", "key", 2}
 	f.Add("bearer  " + issued.Sign(secret))
 	f.Fuzz(func(t *testing.T, header string) {
 		if got, err := tk.ParseToken(t.Context(), header); err == nil && got != issued {

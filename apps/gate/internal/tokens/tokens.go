@@ -50,7 +50,7 @@ type Request struct {
 // Issue authenticates the client, and returns its token.
 func (tk *Service) Issue(ctx context.Context, req Request) (token vault.Token, err error) {
 	token = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Lifetime / time.Second)}
-	b := Bearer{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Lifetime).Unix()}
+	b := BearerToken{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Lifetime).Unix()}
 
 	if name, ok := b.Grant(); ok {
 		b.Key, err = tk.forGrant(ctx, name, req, &token)
@@ -220,7 +220,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 
 // notAuthenticated returns the error for a client whose assertion could not be verified.
 func notAuthenticated(err error, scope vault.Scope) error {
-	_, isGrant := Bearer{Scope: scope}.Grant()
+	_, isGrant := BearerToken{Scope: scope}.Grant()
 	switch {
 	case isGrant && errors.Is(err, lookups.ErrLogNotInTrustFile):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: lookups.ErrLogNotInTrustFile.RetryAfter,

@@ -79,14 +79,14 @@ func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *r
 		old.Act = max(old.Act, counter)
 		id := tr.keep(t, p, at.Name, *old)
 		trashKey = rows.PrefixTrash + string(p.Holder) + "/" + id
-		change.Add(-1, rows.Usage{Files: 1, Bytes: old.Size})
+		change.AddOrSubtract(-1, rows.Usage{Files: 1, Bytes: old.Size})
 	}
 
 	if f == nil {
 		t.Delete(rows.PrefixFile + at.RelativeURLPath())
 	} else {
 		t.Put(rows.PrefixFile+at.RelativeURLPath(), f)
-		change.Add(1, rows.Usage{Files: 1, Bytes: f.Size})
+		change.AddOrSubtract(1, rows.Usage{Files: 1, Bytes: f.Size})
 	}
 
 	accounts.AddFolderUsage(t, p, change, withTrashChange)
@@ -102,7 +102,7 @@ func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, cause string) {
 	}
 
 	a := t.Account(p.Holder)
-	a.Live.Add(-1, p.Usage)
+	a.Live.AddOrSubtract(-1, p.Usage)
 	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
 	p.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(p.Holder, a)
@@ -123,7 +123,7 @@ func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
 	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
 	t.ForgetLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path))
 	a := t.Account(p.Holder)
-	a.Live.Add(1, p.Usage)
+	a.Live.AddOrSubtract(1, p.Usage)
 	p.Deleted = ""
 	a.Removed = false
 	t.PutAccount(p.Holder, a)
@@ -281,7 +281,7 @@ func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested
 // ReleaseFileStorage frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
 func (tr *Bin) ReleaseFileStorage(t *rows.Txn, holder registry.ID, f rows.File) {
 	a := t.Account(holder)
-	a.Held.Add(-1, rows.Usage{Files: 1, Bytes: f.Size})
+	a.Held.AddOrSubtract(-1, rows.Usage{Files: 1, Bytes: f.Size})
 	t.PutAccount(holder, a)
 	t.ScheduleJob(rows.DueImmediately, rows.JobDeleteBlob, f.Blob)
 }
@@ -300,10 +300,10 @@ func (tr *Bin) PurgeFileBatch(t *rows.Txn, p rows.Folder) (done bool) {
 	for _, e := range batch {
 		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
 		t.ScheduleJob(rows.DueImmediately, rows.JobDeleteBlob, e.Value.Blob)
-		dropped.Add(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
+		dropped.AddOrSubtract(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 
-	change.Add(-1, dropped)
+	change.AddOrSubtract(-1, dropped)
 	accounts.AddFolderUsage(t, p, change, change)
 	return len(batch) < rows.PageSize
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// EffectAnnotation is the annotation key under which each command declares its most serious possible effect. The value appears in
+// SideEffectAnnotation is the annotation key under which each command declares its most serious possible effect. The value appears in
 // the manual's command reference.
-const EffectAnnotation = "effect"
+const SideEffectAnnotation = "effect"
 
-// The values of EffectAnnotation.
+// The values of SideEffectAnnotation.
 const (
 	// Reads marks a read-only command. The errors of such a command go through program.WrapLookupError.
 	Reads     = "reads, and changes nothing at another party"
@@ -30,9 +30,9 @@ const SIGHUPReloadAnnotation = "reloads"
 // flag's help.
 const YesFlagHelpAnnotation = "yes"
 
-// MayPrompt reports whether c's EffectAnnotation allows it to prompt.
+// MayPrompt reports whether c's SideEffectAnnotation allows it to prompt.
 func MayPrompt(c *cobra.Command) bool {
-	return c.Annotations[EffectAnnotation] == Loses || c.Annotations[EffectAnnotation] == Commits
+	return c.Annotations[SideEffectAnnotation] == Loses || c.Annotations[SideEffectAnnotation] == Commits
 }
 
 // AddYesFlag adds --yes to c and to each of its descendants, if the command may prompt.
@@ -49,8 +49,8 @@ func AddYesFlag(s *program.Session, c *cobra.Command) {
 	}
 }
 
-// ConfirmLoss prints a description of what is about to be lost, and prompts as Prompt.ConfirmLoss does.
-func ConfirmLoss(ctx context.Context, s *program.Session, format string, args ...any) error {
+// ConfirmDestructiveAction prints a description of what is about to be lost, and prompts as Prompt.ConfirmDestructiveAction does.
+func ConfirmDestructiveAction(ctx context.Context, s *program.Session, format string, args ...any) error {
 	s.Say(format, args...)
-	return (&Prompt{Session: s}).ConfirmLoss(ctx, "done")
+	return (&Prompt{Session: s}).ConfirmDestructiveAction(ctx, "done")
 }

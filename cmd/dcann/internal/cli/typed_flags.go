@@ -19,7 +19,7 @@ var harmless = []string{"timeout", "retry", "output"}
 // single-valued flag that is given twice with different values. usedGlobalFlags holds the global flags that c reads.
 // Environment variables are not checked, because they apply to many commands.
 func RejectIgnoredFlags(s *program.Session, c *cobra.Command, usedGlobalFlags *pflag.FlagSet) error {
-	if c.Annotations[EffectAnnotation] == "" { // c only prints help or completions
+	if c.Annotations[SideEffectAnnotation] == "" { // c only prints help or completions
 		return nil
 	}
 

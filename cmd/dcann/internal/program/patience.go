@@ -54,7 +54,7 @@ func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
 			return answer, err
 		}
 		canRepeat := r.Body == nil || r.GetBody != nil
-		if !canRepeat || !t.outages.Failed(r.URL.Host, r.URL.Host, retryPause) || !timeutil.Sleep(r.Context(), retryPause) {
+		if !canRepeat || !t.outages.RecordFailure(r.URL.Host, r.URL.Host, retryPause) || !timeutil.Sleep(r.Context(), retryPause) {
 			return nil, err
 		}
 

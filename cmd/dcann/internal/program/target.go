@@ -73,8 +73,8 @@ func (t OutputKind) streams() bool {
 	return t == NewOrStdout || t == ResultsFile || t == SampleFile || t == DownloadFile || t == BackupFile
 }
 
-// Check returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
-func (t OutputKind) Check(path string) error {
+// CheckSafeToWrite returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
+func (t OutputKind) CheckSafeToWrite(path string) error {
 	switch {
 	case path == "", path == StdoutPath && t.streams():
 		return nil
@@ -149,7 +149,7 @@ func (s *Session) AddOutputPath(kind OutputKind, path string, otherArgs []string
 	case ReadyFile, MetricsFile, SampleFile, EditedFile:
 		err = s.checkNotInput(path)
 	}
-	return cmp.Or(err, kind.Check(path))
+	return cmp.Or(err, kind.CheckSafeToWrite(path))
 }
 
 // checkNotInput returns an error if path is also an input of the command: standard input, the value of a file flag, or one of the
@@ -211,7 +211,7 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	if t == "" || t == DownloadFile || t == BackupFile {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
-	if err := t.Check(path); err != nil { // the file may have changed since AddOutputPath
+	if err := t.CheckSafeToWrite(path); err != nil { // the file may have changed since AddOutputPath
 		return errtag.Usage(err)
 	}
 

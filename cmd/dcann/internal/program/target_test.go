@@ -42,7 +42,7 @@ func TestOutputMayOverwriteOnlyEarlierOutputOfSameKind(t *testing.T) {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if err := kind.Check(path); (err == nil) != replaces {
+		if err := kind.CheckSafeToWrite(path); (err == nil) != replaces {
 			t.Errorf("a %s over %q: %v", kind, content, err)
 		}
 	}

@@ -44,8 +44,8 @@ func (n *Network) ReloadingTLSConfig() (func() *tls.Config, error) {
 	return watched.Value, nil
 }
 
-// Warnings returns a function that warns if the --ca file has become unusable. Call Warnings after the transports are created.
-func (n *Network) Warnings() func() []string {
+// CAFileWarningsFunc returns a function that warns if the --ca file has become unusable. Call Warnings after the transports are created.
+func (n *Network) CAFileWarningsFunc() func() []string {
 	watched := n.tls
 	return func() []string { return watched.Warnings("ca") }
 }

@@ -44,7 +44,7 @@ release's number.`,
 		Example: `  dcann version
   dcann version -o json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return showVersion(s) },
 	}
 }

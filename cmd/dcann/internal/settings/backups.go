@@ -137,7 +137,7 @@ func (b BackupSettings) Check() error {
 	if b.server.CredentialsFile == "" {
 		return nil
 	}
-	_, err := s3.Connect(b.S3Options())
+	_, err := s3.NewClient(b.S3Options())
 	return err
 }
 

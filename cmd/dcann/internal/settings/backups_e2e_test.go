@@ -36,7 +36,7 @@ func TestBackupCAAndProxySettingsAreApplied(t *testing.T) {
 		env.Bucket = settings.S3Options()
 		in := backups.Input{Env: env}
 		defer in.Close()
-		_, err = in.List(t.Context(), "s3://vault")
+		_, err = in.ListBackups(t.Context(), "s3://vault")
 		return err
 	}
 

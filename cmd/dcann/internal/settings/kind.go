@@ -21,7 +21,7 @@ type Kind struct {
 	CommandName string // the command that runs the server, without "dcann"; default: Name
 
 	// Exactly one of these constructors is set.
-	New           func() Role
+	New           func() HTTPServerRole
 	NewStandalone func() StandaloneServer
 
 	// OrgSetting is the name of the setting that holds the organisation's identifier. It is empty if no organisation runs the
@@ -71,8 +71,8 @@ type Reader interface {
 	Load(*Settings) error
 }
 
-// Role is the server-specific part of a server that runs on the shared server.HTTP runtime.
-type Role interface {
+// HTTPServerRole is the server-specific part of a server that runs on the shared server.HTTP runtime.
+type HTTPServerRole interface {
 	Reader
 	// Open opens the server's data. The data directory is already locked, and the listener is bound. The context ends when the
 	// server stops.
@@ -140,7 +140,7 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 // checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command checks such paths too,
 // but cannot see one that comes from the configuration file or the environment.
 func (s *Settings) checkReadyFile() error {
-	if err := program.ReadyFile.Check(s.ReadyFile); err != nil {
+	if err := program.ReadyFile.CheckSafeToWrite(s.ReadyFile); err != nil {
 		return errtag.Usagef("--ready-file: %w", err)
 	}
 	return nil
@@ -167,24 +167,26 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	}
 
 	return server.OpenHTTPServer(ctx, p, s.Service, func(ctx context.Context, h *server.HTTP) (*server.Parts, error) {
-		parts, err := s.Role.(Role).Open(ctx, &ServerEnv{s, h})
+		parts, err := s.Role.(HTTPServerRole).Open(ctx, &ServerEnv{s, h})
 		if err != nil {
 			return nil, err
 		}
 		own := parts.Checks
-		network := s.Session.Network().Warnings()
-		parts.Checks = func() readiness.List { return append(own(), readiness.Warn.NewCheckFromMessages("ca", network()...)) }
+		network := s.Session.Network().CAFileWarningsFunc()
+		parts.Checks = func() readiness.CheckList {
+			return append(own(), readiness.Warn.NewCheckFromMessages("ca", network()...))
+		}
 		parts.AgentKeys = s.Session.Keyring().AgentKeys()
 		return parts, nil
 	})
 }
 
 // Unit returns the systemd unit for a server with this configuration file, whose path must be absolute.
-func (k Kind) Unit(a *program.Session, configFile string) (Unit, error) {
+func (k Kind) Unit(a *program.Session, configFile string) (SystemdUnit, error) {
 	s := k.NewSettings(a)
 	_ = s.Flags.Set("config", configFile) // cannot fail for a string flag
 	if err := s.read(); err != nil {
-		return Unit{}, err
+		return SystemdUnit{}, err
 	}
 
 	u := s.Unit

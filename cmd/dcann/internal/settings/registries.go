@@ -32,7 +32,7 @@ type RegistrySettings struct {
 	ZoneRefresh time.Duration `min:"1s" max:"1h" help:"root zone refresh interval: 1s to 1h"`
 	Refresh     time.Duration `min:"1s" max:"5m" help:"how long a verified record is cached: 1s to 5m"`
 
-	// These are valid once the files are read.
+	// These fields are set when the server reads its trust file or root zone.
 	File      *trustfile.File
 	Zone      federation.Config // see LoadTrust
 	Transport http.RoundTripper

@@ -35,7 +35,7 @@ type Settings struct {
 	// The role may set these.
 	Marker server.FirstStartMarker // see SetPreviousRunMarker
 	// Unit holds what else the systemd unit needs, such as writable directories. Check sets it.
-	Unit     Unit
+	Unit     SystemdUnit
 	Warnings []string // valid but unsafe settings, which "dcann config check" reports
 	// Forecast returns the errors or Warnings that the server is expected to hit at its next start. Only "dcann config check"
 	// calls it.

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// Unit describes the systemd unit of a server.
-type Unit struct {
+// SystemdUnit describes the systemd unit of a server.
+type SystemdUnit struct {
 	HostRequirements
 	Name, Description string
 	Arguments         string // the program's arguments, quoted for a unit file
@@ -29,7 +29,7 @@ type Unit struct {
 }
 
 // Write writes a systemd unit that runs this executable. If User is empty, the server gets a dedicated user.
-func (u Unit) Write(w io.Writer) error {
+func (u SystemdUnit) Write(w io.Writer) error {
 	if u.User == "" {
 		u.User = u.defaultUser()
 	}
@@ -40,7 +40,7 @@ func (u Unit) Write(w io.Writer) error {
 	return u.write(w, program)
 }
 
-func (u Unit) write(w io.Writer, program string) error {
+func (u SystemdUnit) write(w io.Writer, program string) error {
 	if u.Watchdog > 0 {
 		u.Reads = append([]string{program}, u.Reads...)
 	} else {

@@ -96,7 +96,7 @@ func TestSystemdUnitRestrictsAccessToDirectories(t *testing.T) {
 	} {
 		var unit strings.Builder
 		c.needs.User = "dcann"
-		if err := (Unit{HostRequirements: c.needs}).write(&unit, "/usr/bin/dcann"); err != nil {
+		if err := (SystemdUnit{HostRequirements: c.needs}).write(&unit, "/usr/bin/dcann"); err != nil {
 			t.Fatal(err)
 		}
 
@@ -111,7 +111,7 @@ func TestSystemdUnitUsesDedicatedUser(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"dcann", "dcann-gate", "dcann-without-package"} {
 		var unit strings.Builder
-		if err := (Unit{Name: name, HostRequirements: HostRequirements{Data: "/nowhere"}}).Write(&unit); err != nil {
+		if err := (SystemdUnit{Name: name, HostRequirements: HostRequirements{Data: "/nowhere"}}).Write(&unit); err != nil {
 			t.Fatal(err)
 		}
 		if !strings.Contains(unit.String(), "\nUser="+name+"\n") || !strings.Contains(unit.String(), "nologin "+name+"\n") {

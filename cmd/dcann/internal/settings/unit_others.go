@@ -21,7 +21,7 @@ var packageFiles = strings.Fields(`/var/lib/dcann /var/lib/dcann-attestor /var/l
 
 // defaultUser returns the user named after the unit. If the node's user owns the data directory, defaultUser returns the node's
 // user instead, because no other user could start the server.
-func (u Unit) defaultUser() string {
+func (u SystemdUnit) defaultUser() string {
 	if info, err := os.Stat(u.Data); err == nil && fileowner.UserName(fileowner.Of(info)) == nodeUnit {
 		return nodeUnit
 	}

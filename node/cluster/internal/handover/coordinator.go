@@ -20,23 +20,23 @@ type LeadershipTransferrer struct {
 	Life        *lifecycle.Lifetime
 	Raft        TransferRaft
 	AddressOf   func(name string) (address string, known bool)
-	Health      Health
+	Health      HealthAssessor
 	Contacts    VoterConnectivity
 	Clocks      Clocks
 	Replication Replication
 	Transfers   *TransferWatchdog
 }
 
-// TransferToBest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than this
+// TransferToHealthiest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than this
 // node. A leader calls it before it shuts down or leaves the cluster.
-func (c *LeadershipTransferrer) TransferToBest(ctx context.Context) error {
+func (c *LeadershipTransferrer) TransferToHealthiest(ctx context.Context) error {
 	return c.transfer(ctx, func(candidate) error { return nil })
 }
 
 // TransferOnRequest transfers leadership to the named voter, at an operator's request. If voterName is empty, it chooses the
 // healthiest voter. It rejects a voter that is less healthy than this node, because that voter would hand leadership back.
 func (c *LeadershipTransferrer) TransferOnRequest(ctx context.Context, voterName string) error {
-	ownRank := c.Health.Assess().AllFaults().Severity()
+	ownRank := c.Health.AssessHealth().AllFaults().Severity()
 	return c.transfer(ctx, requestedFilter(voterName, ownRank))
 }
 

@@ -35,7 +35,7 @@ const (
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
 	healthier := healthierFilter(faults.Severity())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
-	cutOff := !poll.majorityAnswered() && faults.Has(wire.AbilityNetwork) && !hasMuted
+	cutOff := !poll.majorityAnswered() && faults.Affect(wire.AbilityNetwork) && !hasMuted
 	if !foundHealthier && !cutOff {
 		return actionStay, time.Time{}
 	}
@@ -44,7 +44,7 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 	if dueAt.IsZero() {
 		dueAt = now.Add(stepDownDelay)
 	}
-	if now.Before(dueAt) && !faults.Has(wire.AbilityClock) {
+	if now.Before(dueAt) && !faults.Affect(wire.AbilityClock) {
 		return actionWait, dueAt
 	}
 

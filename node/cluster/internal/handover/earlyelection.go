@@ -137,10 +137,10 @@ func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send fu
 	}
 }
 
-// RefusePreVote rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
+// RejectPreVoteIfRivalIsWeaker rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
 // request makes this node withdraw, unless this node's election has already begun. The stronger node is the one with the more
 // up-to-date Raft log. If the logs are equal, the node whose name sorts first is the stronger one.
-func (e *EarlyElection) RefusePreVote(rpc raft.RPC) bool {
+func (e *EarlyElection) RejectPreVoteIfRivalIsWeaker(rpc raft.RPC) bool {
 	request, ok := rpc.Command.(*raft.RequestPreVoteRequest)
 	if !ok {
 		return false

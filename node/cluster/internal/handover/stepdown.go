@@ -28,7 +28,7 @@ type StepDownController struct {
 	Name          string // this node's name
 	Life          *lifecycle.Lifetime
 	Raft          Raft
-	Health        Health
+	Health        HealthAssessor
 	Contacts      VoterConnectivity
 	Clocks        Clocks
 	Replication   Replication
@@ -46,8 +46,8 @@ type StepDownController struct {
 	lastCountedTerm uint64
 }
 
-// Count returns the number of terms in which this node stepped down, or tried to.
-func (s *StepDownController) Count() uint64 { return s.count.Load() }
+// StepDownCount returns the number of terms in which this node stepped down, or tried to.
+func (s *StepDownController) StepDownCount() uint64 { return s.count.Load() }
 
 // Run checks this node's health while it is the leader, and steps down if necessary. It returns when the node closes.
 func (s *StepDownController) Run() { s.Life.Repeat(checkInterval, s.check) }
@@ -79,10 +79,10 @@ func (s *StepDownController) check() {
 
 // faultsAsLeader returns this node's active faults. It returns nil if the node is not the leader, has failed, or is muted.
 func (s *StepDownController) faultsAsLeader(term uint64) health.Faults {
-	if !s.Raft.IsLeader() || s.Life.Err() != nil || s.Replication.IsMuted(term) {
+	if !s.Raft.IsLeader() || s.Life.Err() != nil || s.Replication.IsTermMuted(term) {
 		return nil
 	}
-	return s.Health.Assess().Active
+	return s.Health.AssessHealth().Active
 }
 
 // pollAndAct polls the other voters, and carries out the action that decideStepDown returns.
@@ -134,7 +134,7 @@ func (s *StepDownController) stepDown(term uint64, faults health.Faults, poll po
 
 // mute stops this leader's heartbeats for the rest of the term. It works even if Raft's main loop hangs.
 func (s *StepDownController) mute(term uint64, faults health.Faults) {
-	s.Replication.Mute(term)
+	s.Replication.MuteTerm(term)
 	s.countAndLog(term, fmt.Sprintf("node %s stops sending Raft messages, so that the others elect a leader: %s", s.Name, faults))
 }
 

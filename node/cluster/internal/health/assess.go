@@ -67,7 +67,7 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 	for _, r := range results {
 		failure, ok := past[r.Ability]
 		recent := ok && now.Sub(failure.at) < recoveryPeriod
-		if recent && !a.AllFaults().Has(r.Ability) {
+		if recent && !a.AllFaults().Affect(r.Ability) {
 			a.errs[r.Ability] = fmt.Errorf("until a moment ago, %w", failure.err)
 			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.TextWithDetails(a.errs[r.Ability])))
 		}

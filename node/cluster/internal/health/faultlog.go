@@ -34,7 +34,7 @@ func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
 		l.behindSince = now
 	}
 	catchingUp := onlyBehind && now.Sub(l.behindSince) < catchUpPeriod
-	if onlyBehind && now.Sub(l.behindSince) < quietPeriod && !l.faults.Has(wire.AbilityStore) {
+	if onlyBehind && now.Sub(l.behindSince) < quietPeriod && !l.faults.Affect(wire.AbilityStore) {
 		faults = slices.DeleteFunc(slices.Clone(faults), func(f wire.HealthFault) bool { return f.Ability == wire.AbilityStore })
 	}
 
@@ -45,14 +45,14 @@ func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
 		switch {
 		case isError && !l.errors[f.Ability]:
 			l.event(event.NodeUnableToLead, what, "member", l.name, "ability", f.Ability)
-		case !l.faults.Has(f.Ability):
+		case !l.faults.Affect(f.Ability):
 			l.event(event.NodeImpaired, what, "member", l.name, "ability", f.Ability)
 		}
 		errors[f.Ability] = isError || l.errors[f.Ability]
 	}
 
 	for _, f := range l.faults {
-		if !faults.Has(f.Ability) {
+		if !faults.Affect(f.Ability) {
 			what := fmt.Sprintf("node %s has recovered (%s)", l.name, f.Ability)
 			l.event(event.NodeRecovered, what, "member", l.name, "ability", f.Ability)
 		}

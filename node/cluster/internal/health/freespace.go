@@ -57,9 +57,9 @@ func (f *FreeSpaceGuard) floor(priority WritePriority) uint64 {
 	return f.reserve
 }
 
-// Check returns an error of kind Unavailable if there is too little free space for a write of this priority. Check measures the
+// CheckRoomForWrite returns an error of kind Unavailable if there is too little free space for a write of this priority. Check measures the
 // free space at most once a second. While one call is measuring, concurrent calls use the previous measurement.
-func (f *FreeSpaceGuard) Check(priority WritePriority) error {
+func (f *FreeSpaceGuard) CheckRoomForWrite(priority WritePriority) error {
 	now := int64(clock.SinceStart())
 	measuredAt := f.measuredAt.Load()
 	outdated := measuredAt == 0 || now-measuredAt > int64(time.Second)

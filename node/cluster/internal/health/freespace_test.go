@@ -12,7 +12,7 @@ func TestFreeSpaceIsMeasuredBeforeFirstCheck(t *testing.T) {
 	t.Parallel()
 	f := NewFreeSpaceGuard(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte
 	f.measuredAt.Store(int64(clock.SinceStart()))       // pretend that another caller is measuring the free space
-	if err := f.Check(PriorityOrdinary); err != nil {
+	if err := f.CheckRoomForWrite(PriorityOrdinary); err != nil {
 		t.Errorf("Check during the first measurement: got %v, want nil", err)
 	}
 }

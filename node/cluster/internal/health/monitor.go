@@ -27,15 +27,15 @@ type Check interface {
 // ReplicationCheck fails when a leader's entries do not reach a majority.
 type ReplicationCheck interface {
 	Check
-	// Sample updates the result of Fault.
-	Sample()
+	// CheckForStall updates the result of Fault.
+	CheckForStall()
 }
 
 // SignerCheck fails when the node cannot sign the registry's transparency log.
 type SignerCheck interface {
 	Check
-	// Slow reports whether signing is slow now, even if that is not a fault yet.
-	Slow() bool
+	// IsSlow reports whether signing is slow now, even if that is not a fault yet.
+	IsSlow() bool
 }
 
 // Monitor combines all health checks of this node into one Assessment. It only reads results that the checks have stored,
@@ -77,8 +77,8 @@ func (m *Monitor) Results() []Result {
 	}
 }
 
-// Assess returns the current health of this node.
-func (m *Monitor) Assess() Assessment {
+// AssessHealth returns the current health of this node.
+func (m *Monitor) AssessHealth() Assessment {
 	results := m.Results()
 
 	m.mu.Lock()
@@ -102,7 +102,7 @@ func (m *Monitor) SlowAbilities() []wire.Ability {
 	if m.Storage.slow() {
 		abilities = append(abilities, wire.AbilityStore)
 	}
-	if m.Signer.Slow() {
+	if m.Signer.IsSlow() {
 		abilities = append(abilities, wire.AbilitySign)
 	}
 	return abilities
@@ -113,16 +113,16 @@ func (m *Monitor) Run() {
 	log := faultLog{name: m.Name, event: m.Event}
 	m.Life.Repeat(SampleInterval, func() {
 		m.Storage.sample()
-		m.Replication.Sample()
+		m.Replication.CheckForStall()
 
 		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice.
 		// Keep the fault if this loop has already logged it, as happens with an offset from the other nodes. Without that fault,
 		// the loop would wrongly log a recovery.
 		//
-		// Check the backlog both before and after Assess, because the backlog can clear while Assess runs.
+		// Check the backlog both before and after AssessHealth, because the backlog can clear while AssessHealth runs.
 		behind := m.Backlog.Fault() != nil
-		faults := m.Assess().AllFaults()
-		if m.Clocks.Warning(CheckAsAnyRole) != nil && !log.faults.Has(wire.AbilityClock) {
+		faults := m.AssessHealth().AllFaults()
+		if m.Clocks.CheckWallClock(CheckAsAnyRole) != nil && !log.faults.Affect(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 

@@ -18,8 +18,8 @@ type ComparisonRequest struct {
 	Full bool `cbor:"1,keyasint"` // each member also reads its whole state and Raft log from disk, to find damage
 }
 
-// Check makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
-func (c *StateComparer) Check(ctx context.Context, alsoCheckDisks bool) (wire.CheckReport, error) {
+// RequestComparison makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
+func (c *StateComparer) RequestComparison(ctx context.Context, alsoCheckDisks bool) (wire.CheckReport, error) {
 	release, err := c.Life.KeepStateStoreOpen()
 	if err != nil {
 		return wire.CheckReport{}, err

@@ -79,7 +79,7 @@ func (c *RaftLogCompactor) trimIfDue() {
 //
 // Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
 func (c *RaftLogCompactor) trim(keep uint64) error {
-	first, last, err := c.Log.Bounds()
+	first, last, err := c.Log.FirstAndLastIndex()
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (c *RaftLogCompactor) Truncate(entriesToKeep uint64) error {
 // truncateThrough deletes exactly the entries up to and including index. If those entries are not yet durable in the state, it
 // first flushes the state. The caller must hold CompactionLock.
 func (c *RaftLogCompactor) truncateThrough(index uint64) error {
-	first, last, err := c.Log.Bounds()
+	first, last, err := c.Log.FirstAndLastIndex()
 	if err != nil || last == 0 || first > index {
 		return err
 	}
@@ -170,7 +170,7 @@ func (c *RaftLogCompactor) Run() {
 // been far over its size limit. ShrinkRaftLogFile does nothing if the new copy of the file would leave less than MinFree on the
 // disk.
 func (c *RaftLogCompactor) ShrinkRaftLogFile() error {
-	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.FreeBytes(), c.Log.SizeBytes()) {
+	if !c.freelist.isRewriteDue(c.Log.WriteLatencies().Count, c.Log.ReclaimableBytes(), c.Log.SizeBytes()) {
 		return nil
 	}
 	if c.MeasureFree() <= c.MinFree+uint64(c.Log.SizeBytes()) {

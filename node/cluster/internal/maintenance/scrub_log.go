@@ -74,7 +74,7 @@ func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 
 // lastRemovable returns the index up to which the periodic scrub may remove entries.
 func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
-	first, last, err := s.Compactor.Log.Bounds()
+	first, last, err := s.Compactor.Log.FirstAndLastIndex()
 	if err != nil {
 		return 0, err
 	}

@@ -106,7 +106,7 @@ func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 	case "":
 		return peerrpc.ErrNoLeader
 	case c.Name:
-		return c.Handle(ctx, c.Name, request)
+		return c.HandleChangeRequest(ctx, c.Name, request)
 	}
 
 	err := c.Others.Call(ctx, leader, peerrpc.MethodMembership, request, nil)
@@ -119,8 +119,8 @@ func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 	return err
 }
 
-// Handle executes a request on the leader, and logs which node sent it.
-func (c *Changer) Handle(ctx context.Context, fromNode string, request Request) error {
+// HandleChangeRequest executes a request on the leader, and logs which node sent it.
+func (c *Changer) HandleChangeRequest(ctx context.Context, fromNode string, request Request) error {
 	if c.Leader.Leading() == nil {
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}
@@ -180,7 +180,7 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 
 	// A leader does not remove itself. It transfers leadership, and the caller retries with the new leader.
 	if name == c.Name {
-		if err := c.Handover.TransferToBest(ctx); err != nil {
+		if err := c.Handover.TransferToHealthiest(ctx); err != nil {
 			return err
 		}
 		return peerrpc.ErrNoLeader

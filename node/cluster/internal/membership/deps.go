@@ -86,8 +86,8 @@ type ReadBarrier interface {
 
 // LeadershipTransferer transfers leadership to another voter.
 type LeadershipTransferer interface {
-	// TransferToBest transfers leadership to the healthiest voter.
-	TransferToBest(ctx context.Context) error
+	// TransferToHealthiest transfers leadership to the healthiest voter.
+	TransferToHealthiest(ctx context.Context) error
 	// TransferOnRequest transfers leadership to the named voter, or to the healthiest one if name is empty. It refuses a voter
 	// that is less healthy than this node.
 	TransferOnRequest(ctx context.Context, name string) error

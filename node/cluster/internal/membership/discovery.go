@@ -21,10 +21,10 @@ const maxFindLeaderBackoff = 10 * time.Second
 // KnownNodes queries the known nodes, and discovers more nodes from their replies. startup.Peers implements it.
 type KnownNodes interface {
 	KnownPeers() []peerrpc.Peer
-	// PollKnown sends a hello to all known nodes, and remembers the voters listed in their replies.
-	PollKnown(ctx context.Context, greet startup.HelloFunc) []startup.PollResult
-	// PollViews queries each peer for its view of the cluster, including whether this node is a member.
-	PollViews(ctx context.Context, peers []peerrpc.Peer, greet startup.HelloFunc) []startup.MembershipView
+	// PollKnownPeers sends a hello to all known nodes, and remembers the voters listed in their replies.
+	PollKnownPeers(ctx context.Context, greet startup.HelloFunc) []startup.PollResult
+	// PollMembershipViews queries each peer for its view of the cluster, including whether this node is a member.
+	PollMembershipViews(ctx context.Context, peers []peerrpc.Peer, greet startup.HelloFunc) []startup.MembershipView
 	// ClearLearnedPeers forgets the nodes that were discovered from replies.
 	ClearLearnedPeers()
 }
@@ -55,7 +55,7 @@ func (d *Discovery) RunLeaderDiscovery() {
 	for d.Life.Sleep(pause) {
 		switch leader := d.Raft.LeaderName(); {
 		case leader == "":
-			d.Others.PollKnown(ctx, d.Hello)
+			d.Others.PollKnownPeers(ctx, d.Hello)
 			d.checkRemoved(ctx)
 			pause = min(2*pause, maxFindLeaderBackoff)
 		case startup.IsMember(d.Raft.Members(), leader):
@@ -77,7 +77,7 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 	voters := startup.VoterNames(d.Raft.Members())
 
 	var sayRemoved, sayMember int
-	for _, view := range d.Others.PollViews(ctx, d.Others.KnownPeers(), d.Hello) {
+	for _, view := range d.Others.PollMembershipViews(ctx, d.Others.KnownPeers(), d.Hello) {
 		if !view.HasRun || !slices.Contains(voters, view.Name) { // ignore nonvoters and voters without data
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 // HelloExchanger sends and handles hellos. A hello is a call outside Raft in which nodes describe themselves. startup.Peers
 // implements the interface.
 type HelloExchanger interface {
-	Hello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.PollResult
+	SendHello(ctx context.Context, peer peerrpc.Peer, hasRun bool) startup.PollResult
 	BuildHelloReply(from string) (startup.HelloReply, error)
 	TrustsHelloReply(name string) bool
 }
@@ -99,7 +99,7 @@ func (d *DuplicateDetector) SendHello(ctx context.Context, peer peerrpc.Peer) st
 		return startup.PollResult{Peer: peer, Err: err}
 	}
 
-	answer := d.Others.Hello(ctx, peer, hasRun)
+	answer := d.Others.SendHello(ctx, peer, hasRun)
 	if d.Others.TrustsHelloReply(peer.Name) { // do not trust a removed founding member's reply
 		d.FailIfDuplicate(answer.Err)
 	}

@@ -93,7 +93,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 		}
 	}
 
-	if err := c.Prober.Probe(ctx, request); err != nil {
+	if err := c.Prober.CheckJoiningNode(ctx, request); err != nil {
 		return err
 	}
 	future := c.Raft.AddNonvoter(id, address, anyConfigIndex, c.ProposeTimeout)
@@ -120,7 +120,7 @@ func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Re
 		return c.Prober.checkVoterHasData(ctx, request.Name)
 	}
 
-	if err := c.Prober.Probe(ctx, request); err != nil {
+	if err := c.Prober.CheckJoiningNode(ctx, request); err != nil {
 		return err
 	}
 	future := c.Raft.AddVoter(voter.ID, address, anyConfigIndex, c.ProposeTimeout)

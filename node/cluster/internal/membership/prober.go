@@ -43,9 +43,9 @@ func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {
 	return nil
 }
 
-// Probe checks, before the configuration is changed, that the node responds at the requested address and can be a member. A wrong
+// CheckJoiningNode checks, before the configuration is changed, that the node responds at the requested address and can be a member. A wrong
 // address would make the node unreachable.
-func (p *JoinProber) Probe(ctx context.Context, request Request) error {
+func (p *JoinProber) CheckJoiningNode(ctx context.Context, request Request) error {
 	prober, ok := p.Links.(peerrpc.AddressProber)
 	if !ok {
 		return nil // this network cannot call a node at an arbitrary address

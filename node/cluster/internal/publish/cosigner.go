@@ -38,7 +38,7 @@ type WitnessConfigFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 // CosignatureCollector gets checkpoints cosigned by the external witnesses. It decides when to ask, and how long to wait. Package
 // logsigner implements the witness protocol.
 //
-// Only the Sealer's goroutine uses a CosignatureCollector. The exceptions are UnwitnessedCheckpointCount and Failure, which any
+// Only the Sealer's goroutine uses a CosignatureCollector. The exceptions are UnwitnessedCheckpointCount and LastWitnessError, which any
 // goroutine may call.
 type CosignatureCollector struct {
 	Name      string // this node's name
@@ -75,13 +75,13 @@ type CosignatureCollector struct {
 	lastClient   atomic.Pointer[logsigner.WitnessClient] // copy of c.client that other goroutines may read
 }
 
-// Failure returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.
-func (c *CosignatureCollector) Failure(witness string) error {
+// LastWitnessError returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.
+func (c *CosignatureCollector) LastWitnessError(witness string) error {
 	client := c.lastClient.Load()
 	if client == nil || c.Leader.Leading() == nil {
 		return nil
 	}
-	return client.Failure(witness)
+	return client.LastWitnessError(witness)
 }
 
 // UnwitnessedCheckpointCount returns how many checkpoints were published without a quorum of cosignatures.

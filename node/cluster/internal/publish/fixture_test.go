@@ -97,7 +97,7 @@ func (n *testNode) installPolicy(checkpointKeys ...string) {
 
 	parsed, err := registry.ParseSignedPolicy([]byte(signed.Compact()))
 	noError(n.t, err)
-	proposal, _, err := n.State.Check(parsed, 0)
+	proposal, _, err := n.State.ValidateAndBuildProposal(parsed, 0)
 	noError(n.t, err)
 	n.apply(proposal)
 }
@@ -109,7 +109,7 @@ func (n *testNode) createPassport() {
 	op, err := content.Sign(key)
 	noError(n.t, err)
 
-	proposal, _, err := n.State.Check(op, registry.MillisOf(time.Now()))
+	proposal, _, err := n.State.ValidateAndBuildProposal(op, registry.MillisOf(time.Now()))
 	noError(n.t, err)
 	n.apply(proposal)
 }

@@ -23,7 +23,7 @@ const failureLogInterval = time.Minute
 // cosign it. The leader then commits the checkpoint through Raft, so that every node serves it. Clients' writes never wait for
 // these steps.
 //
-// Only the Sealer's goroutine publishes. HandleRootHashRequest (root.go) and Warning (warning.go) may be called concurrently.
+// Only the Sealer's goroutine publishes. HandleRootHashRequest (root.go) and ReasonNotPublishing (warning.go) may be called concurrently.
 type Publisher struct {
 	LogSigner *logsigner.Signer // nil if this node has no checkpoint key
 	Timeout   time.Duration     // limits the wait for the checkpoint's Raft proposal

@@ -93,7 +93,7 @@ func TestNodeOnlyWarnsIfPolicyKeyHasWrongOrigin(t *testing.T) {
 	n.seal()
 	n.term = nil
 
-	if got := n.Warning(); got == nil || !strings.Contains(got.Error(), "The policy's keys are for the log before a restore") {
+	if got := n.ReasonNotPublishing(); got == nil || !strings.Contains(got.Error(), "The policy's keys are for the log before a restore") {
 		t.Errorf("got the warning %q, want one that blames the policy", got)
 	}
 	noError(t, n.Signer.Fault())

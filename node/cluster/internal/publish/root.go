@@ -100,7 +100,7 @@ func (r *RootHashCheck) answer(ctx context.Context, request RootHashRequest) (Ro
 		return RootHashReply{}, err
 	}
 
-	size, root := r.State.Log().Head()
+	size, root := r.State.Log().SizeAndRoot()
 	objections := r.Objections.exchange(request.Objections)
 	return RootHashReply{Size: size, Root: root, Objections: objections}, nil
 }

@@ -28,7 +28,7 @@ var errNoKey = errors.New("this node has no checkpoint-key: " +
 // Signer is also the health check for signing. Followers probe their key with test signatures, so that a node which cannot sign
 // is not made leader.
 //
-// Only the Sealer's goroutine signs and probes. Fault and Slow are safe for concurrent use.
+// Only the Sealer's goroutine signs and probes. Fault and IsSlow are safe for concurrent use.
 type Signer struct {
 	LogSigner    *logsigner.Signer // nil if this node has no checkpoint key
 	Replica      bool
@@ -62,8 +62,8 @@ func (s *Signer) Fault() error {
 	return s.checkSettings()
 }
 
-// Slow reports whether signing is currently slow, even if that is not a fault yet.
-func (s *Signer) Slow() bool { return s.latency.SlowStreakDuration() > 0 }
+// IsSlow reports whether signing is currently slow, even if that is not a fault yet.
+func (s *Signer) IsSlow() bool { return s.latency.SlowStreakDuration() > 0 }
 
 // sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration. LogSigner records that
 // index with the signature.

@@ -23,10 +23,10 @@ type publicError string
 
 func (e publicError) Error() string { return string(e) }
 
-// Warning returns the reason why the log is not being published, or nil if this node knows of none. The error may carry details
+// ReasonNotPublishing returns the reason why the log is not being published, or nil if this node knows of none. The error may carry details
 // for the operator (errtext.AddPrivateDetails). Signer faults and witness objections are omitted, because they have their own
 // warnings.
-func (p *Publisher) Warning() error {
+func (p *Publisher) ReasonNotPublishing() error {
 	err := cmp.Or(p.Signer.checkFirstKey(), p.lastFailure())
 	if err == nil || p.Signer.Fault() != nil || len(p.Cosigner.Objections.Active()) > 0 {
 		return nil

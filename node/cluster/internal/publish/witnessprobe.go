@@ -84,7 +84,7 @@ func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 		return false
 	}
 
-	signers := logsigner.Cosigners(trust, published.Checkpoint)
+	signers := logsigner.CosignedByWitness(trust, published.Checkpoint)
 	return trust.IsFirstQuorum(signers) && !trust.IsQuorum(signers)
 }
 
@@ -134,7 +134,7 @@ func checkQuorum(ctx context.Context, trust *proof.Trust, host string, transport
 	probes.Wait()
 
 	reached := make(map[string]bool)
-	var failed errtext.List
+	var failed errtext.ErrorList
 	for i, witness := range witnesses {
 		if errs[i] == nil {
 			reached[witness.Name] = true

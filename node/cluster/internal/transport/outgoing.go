@@ -22,7 +22,7 @@ var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raf
 func (f *FilteringTransport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
 ) error {
-	if f.Replication.IsMuted(request.Term) {
+	if f.Replication.IsTermMuted(request.Term) {
 		return errMuted
 	}
 	stream := f.Replication.stream(id, request.Term)

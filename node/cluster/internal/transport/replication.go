@@ -59,9 +59,9 @@ func (r *ReplicationTracker) stream(id raft.ServerID, term uint64) *stream {
 	return created
 }
 
-// CanSend reports whether Raft could send an entry to the follower without delay. If the result is false, a leadership transfer
+// CanSendEntryNow reports whether Raft could send an entry to the follower without delay. If the result is false, a leadership transfer
 // to that follower would block, and a second transfer would hang.
-func (r *ReplicationTracker) CanSend(followerName string, term uint64) bool {
+func (r *ReplicationTracker) CanSendEntryNow(followerName string, term uint64) bool {
 	s := r.stream(raft.ServerID(followerName), term)
 	inFlightSince := s.inFlightSince.Load()
 	if s.backingOff.Load() {
@@ -70,18 +70,18 @@ func (r *ReplicationTracker) CanSend(followerName string, term uint64) bool {
 	return inFlightSince == nil || time.Since(*inFlightSince) < r.ElectionTimeout
 }
 
-// Mute drops all heartbeats and entries that this node sends in the term, so that the others elect a new leader.
-func (r *ReplicationTracker) Mute(term uint64) { r.mutedTerm.Store(term) }
+// MuteTerm drops all heartbeats and entries that this node sends in the term, so that the others elect a new leader.
+func (r *ReplicationTracker) MuteTerm(term uint64) { r.mutedTerm.Store(term) }
 
-// IsMuted reports whether Mute was called for the term.
-func (r *ReplicationTracker) IsMuted(term uint64) bool { return r.mutedTerm.Load() == term }
+// IsTermMuted reports whether MuteTerm was called for the term.
+func (r *ReplicationTracker) IsTermMuted(term uint64) bool { return r.mutedTerm.Load() == term }
 
-// Fault returns the result of the last Sample.
+// Fault returns the result of the last CheckForStall.
 func (r *ReplicationTracker) Fault() error { return r.fault.Get() }
 
-// Sample records a fault if this node leads, and its entries have failed to reach a majority for StallTimeout. Heartbeats and
+// CheckForStall records a fault if this node leads, and its entries have failed to reach a majority for StallTimeout. Heartbeats and
 // pings can succeed meanwhile, for example on a link that drops only large packets.
-func (r *ReplicationTracker) Sample() { r.fault.Set(r.check()) }
+func (r *ReplicationTracker) CheckForStall() { r.fault.Set(r.check()) }
 
 func (r *ReplicationTracker) check() error {
 	if !r.Raft.IsLeader() {
@@ -90,7 +90,7 @@ func (r *ReplicationTracker) check() error {
 
 	voters := startup.VoterNames(r.Raft.Members())
 	term := r.Raft.CurrentTerm()
-	var stalled errtext.List
+	var stalled errtext.ErrorList
 	for _, name := range voters {
 		s := r.stream(raft.ServerID(name), term)
 		since := s.unansweredSince.Load()

@@ -40,7 +40,7 @@ func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (Writ
 // Bytes are counted at the write() system calls, because the kernel's count of written pages overstates Bolt's small rewrites.
 // Bytes that went neither to the state's files nor to this client are attributed to the Raft log.
 func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (WriteCost, error) {
-	before, err := n.Usage()
+	before, err := n.ResourceUsage()
 	if err != nil {
 		return WriteCost{}, err
 	}
@@ -53,7 +53,7 @@ func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (WriteCost, 
 		return WriteCost{}, err
 	}
 
-	after, err := n.Usage()
+	after, err := n.ResourceUsage()
 	if err != nil {
 		return WriteCost{}, err
 	}
@@ -149,14 +149,14 @@ func (n *Node) StateBytes() (total int64, err error) {
 	return total, err
 }
 
-// Usage is a process's resource usage since its start, as reported by the kernel.
-type Usage struct {
+// ResourceUsage is a process's resource usage since its start, as reported by the kernel.
+type ResourceUsage struct {
 	CPUTime time.Duration
 	Written int64 // bytes of all write calls
 }
 
-// Usage returns the node's resource usage, from /proc/PID/stat and /proc/PID/io: see proc(5).
-func (n *Node) Usage() (u Usage, err error) {
+// ResourceUsage returns the node's resource usage, from /proc/PID/stat and /proc/PID/io: see proc(5).
+func (n *Node) ResourceUsage() (u ResourceUsage, err error) {
 	u.CPUTime, err = n.Process.CPUTime()
 	if err != nil {
 		return u, err

@@ -63,8 +63,8 @@ type BenchResult struct {
 	Errors               map[string]int
 }
 
-// Command runs a dcann command against the node, and returns its output.
-func (n *Node) Command(args ...any) (string, error) {
+// RunCommand runs a dcann command against the node, and returns its output.
+func (n *Node) RunCommand(args ...any) (string, error) {
 	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).CommandForProgram(n.site.Program)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(arg))
@@ -74,7 +74,7 @@ func (n *Node) Command(args ...any) (string, error) {
 
 // Bench runs "dcann bench" against the node. A single failed request is an error.
 func (n *Node) Bench(args ...any) (result BenchResult, err error) {
-	out, err := n.Command(append([]any{"-o", "json", "bench"}, args...)...)
+	out, err := n.RunCommand(append([]any{"-o", "json", "bench"}, args...)...)
 	if err != nil {
 		return result, err
 	}

@@ -22,7 +22,7 @@ func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
 	if err != nil {
 		return LookupCost{}, err
 	}
-	before, err := n.Usage()
+	before, err := n.ResourceUsage()
 	if err != nil {
 		return LookupCost{}, err
 	}
@@ -32,7 +32,7 @@ func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
 		return LookupCost{}, err
 	}
 
-	after, err := n.Usage()
+	after, err := n.ResourceUsage()
 	if err != nil {
 		return LookupCost{}, err
 	}

@@ -126,15 +126,15 @@ func (f *Fleet) SupportsDiskFaults() bool { return f.config.Disks }
 // SupportsClockFaults reports whether the nodes' clocks can be set wrong.
 func (f *Fleet) SupportsClockFaults() bool { return f.clocks }
 
-// Command runs dcann as an operator would, and returns its output.
-func (f *Fleet) Command(ctx context.Context, args ...string) (string, error) {
+// RunCommand runs dcann as an operator would, and returns its output.
+func (f *Fleet) RunCommand(ctx context.Context, args ...string) (string, error) {
 	r, err := proc.Exec(ctx, f.site.CommandForProgram(f.site.Program, args...))
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
 // RunClusterCommand runs "dcann cluster" with the given subcommand against n's admin socket.
 func (f *Fleet) RunClusterCommand(ctx context.Context, n *Node, subcommand string, args ...string) (string, error) {
-	return f.Command(ctx, append([]string{"cluster", subcommand, "--admin", n.admin()}, args...)...)
+	return f.RunCommand(ctx, append([]string{"cluster", subcommand, "--admin", n.admin()}, args...)...)
 }
 
 // CutLink drops all packets in one direction between two nodes, until RestoreLink is called. It needs Config.Namespaces.

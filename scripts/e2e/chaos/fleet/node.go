@@ -160,7 +160,7 @@ func (n *Node) Stop() error {
 		return nil
 	}
 
-	code := p.Stop(syscall.SIGTERM)
+	code := p.SignalAndWait(syscall.SIGTERM)
 	<-gone
 	if code != 0 {
 		return fmt.Errorf("%s: exit code %d after SIGTERM: expected 0", n.Name, code)
@@ -224,9 +224,9 @@ func (n *Node) UnexpectedExits() map[string]int {
 	return maps.Clone(n.exits)
 }
 
-// Wipe kills the node and removes its data. If another fault calls Start meanwhile, the start is deferred until the data is
+// WipeData kills the node and removes its data. If another fault calls Start meanwhile, the start is deferred until the data is
 // removed.
-func (n *Node) Wipe() error {
+func (n *Node) WipeData() error {
 	return n.whileStopped(func() error { return os.RemoveAll(n.DataDir()) })
 }
 

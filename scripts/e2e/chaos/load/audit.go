@@ -21,7 +21,7 @@ const auditors = 16
 
 // CheckAcknowledgedWrites runs after all faults are repaired. It checks that every node holds every acknowledged operation, and
 // reports missing ones to Config.Violation. It also makes a final linearizable read of each passport at each node, and appends
-// the read to the passport's history for history.Check. It returns an error if a node does not respond.
+// the read to the passport's history for history.CheckConsistency. It returns an error if a node does not respond.
 func (l *Workload) CheckAcknowledgedWrites(ctx context.Context, histories []*history.PassportHistory) error {
 	all, working := errgroup.WithContext(ctx)
 	all.SetLimit(auditors)
@@ -66,7 +66,7 @@ func (l *Workload) audit(ctx context.Context, s *history.PassportHistory) error 
 }
 
 // lastRead makes one linearizable read. It retries, since a busy node may reject requests for a while.
-func (l *Workload) lastRead(ctx context.Context, n Node, s *history.PassportHistory, e *history.RequestEvent) error {
+func (l *Workload) lastRead(ctx context.Context, n TargetNode, s *history.PassportHistory, e *history.RequestEvent) error {
 	for range 5 {
 		*e = history.RequestEvent{Client: auditor}
 		err := l.caller.read(ctx, n, s.ID, wire.Linearizable, 0, e)

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-type Node struct {
+type TargetNode struct {
 	Name string
 	URL  string
 }
@@ -39,7 +39,7 @@ type invalidResponse struct{ detail string }
 
 func (b *invalidResponse) Error() string { return b.detail }
 
-func newCaller(nodes []Node, start time.Time) *caller {
+func newCaller(nodes []TargetNode, start time.Time) *caller {
 	owed := map[string]*atomic.Int64{}
 	for _, n := range nodes {
 		owed[n.Name] = new(atomic.Int64)
@@ -55,7 +55,7 @@ func newCaller(nodes []Node, start time.Time) *caller {
 	}}
 }
 
-func (c *caller) waiting(n Node) int64 { return c.inFlight[n.Name].Load() }
+func (c *caller) waiting(n TargetNode) int64 { return c.inFlight[n.Name].Load() }
 
 func (c *caller) now() time.Duration { return time.Since(c.start) }
 
@@ -67,7 +67,7 @@ func (c *caller) skew() time.Duration {
 }
 
 // submit sends an operation, and records the call in e.
-func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *history.RequestEvent) error {
+func (c *caller) submit(ctx context.Context, n TargetNode, op *registry.Operation, e *history.RequestEvent) error {
 	e.Action = history.Submit
 	e.Op = op.Name
 	e.Prev = op.Prev
@@ -88,7 +88,7 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 
 // read fetches a record, and records the call in e.
 func (c *caller) read(
-	ctx context.Context, n Node, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.RequestEvent,
+	ctx context.Context, n TargetNode, id registry.ID, consistency wire.Consistency, minIndex uint64, e *history.RequestEvent,
 ) error {
 	e.Action = history.Read
 	e.Level = consistency
@@ -113,7 +113,7 @@ func (c *caller) read(
 }
 
 // history returns all of a record's operations that node n holds.
-func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[registry.OpID]wire.HistoryEntry, error) {
+func (c *caller) history(ctx context.Context, n TargetNode, id registry.ID) (map[registry.OpID]wire.HistoryEntry, error) {
 	var e history.RequestEvent
 	var page wire.History
 	path := wire.HistoryPath(id, nil, wire.MaxPage) + "&" + wire.ParamConsistency + "=" + string(wire.Stale)
@@ -139,7 +139,7 @@ const maxResponseBytes = 4 << 20
 
 // call sends one request, and records it in e. The error is errNotSent, an *invalidResponse or nil: every other failure is
 // recorded in e.Outcome.
-func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.RequestEvent, answer any) error {
+func (c *caller) call(ctx context.Context, method string, n TargetNode, path string, body []byte, e *history.RequestEvent, answer any) error {
 	e.Node = n.Name
 	e.Staleness = history.NoStaleness
 	e.Call = c.now()

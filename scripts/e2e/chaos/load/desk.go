@@ -251,7 +251,7 @@ func (c *client) act(ctx context.Context, f *file, e *history.RequestEvent) erro
 	return c.read(ctx, n, f, e)
 }
 
-func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *history.RequestEvent) error {
+func (c *client) submit(ctx context.Context, n TargetNode, op *registry.Operation, e *history.RequestEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
 	err := c.desk.load.caller.submit(ctx, n, op, e)
@@ -267,7 +267,7 @@ func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	return err
 }
 
-func (c *client) read(ctx context.Context, n Node, f *file, e *history.RequestEvent) error {
+func (c *client) read(ctx context.Context, n TargetNode, f *file, e *history.RequestEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	consistency := wire.Linearizable

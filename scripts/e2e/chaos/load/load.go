@@ -15,7 +15,7 @@ import (
 // Config says which nodes the clients use, and how.
 type Config struct {
 	Country registry.Country
-	Nodes   []Node
+	Nodes   []TargetNode
 	// Desks is the number of passports in use at a time. Rate is the total number of calls per second.
 	Desks int
 	Rate  float64
@@ -90,7 +90,7 @@ const crowded = 12
 
 // node picks a random node, but usually avoids one with many requests in flight. Otherwise all clients would soon be blocked on a
 // stalled node.
-func (l *Workload) node(r *rand.Rand) Node {
+func (l *Workload) node(r *rand.Rand) TargetNode {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if l.caller.waiting(n) > crowded && r.IntN(5) > 0 {
 		n = l.config.Nodes[r.IntN(len(l.config.Nodes))]
@@ -99,7 +99,7 @@ func (l *Workload) node(r *rand.Rand) Node {
 }
 
 // slowest picks the node with the most requests in flight, or a random node one time in four.
-func (l *Workload) slowest(r *rand.Rand) Node {
+func (l *Workload) slowest(r *rand.Rand) TargetNode {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if r.IntN(4) == 0 {
 		return n

@@ -29,7 +29,7 @@ func members(ctx context.Context, l *lane) error {
 		return nil
 	}
 
-	if err := n.Wipe(); err != nil {
+	if err := n.WipeData(); err != nil {
 		return err
 	}
 	if err := n.Start(); err != nil {
@@ -53,7 +53,7 @@ func diskLost(ctx context.Context, l *lane) error {
 	defer l.claims.free(n)
 
 	l.config.Log.Info("disk lost", "node", n.Name)
-	if err := n.Wipe(); err != nil {
+	if err := n.WipeData(); err != nil {
 		return err
 	}
 	if err := n.Start(); err != nil {

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the attestor server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "attestor", OrgSetting: "attestor", DefaultAddress: "127.0.0.1:7460", Grace: 10 * time.Second,
-	StorePattern: accountsFile, New: func() settings.Role { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
+	StorePattern: accountsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -58,7 +58,7 @@ time. For in-person checks, see dcann attest.`,
       --oidc-issuer https://login.example --oidc-client-id dcann --oidc-client-secret-file secret.txt \
       --wallet-url https://wallet.example/
   dcann attestor --config /etc/dcann/attestor.yaml`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newReleaseCommand(a))
 	return c
@@ -73,9 +73,9 @@ that the request comes from your customer. The old passport's links stay valid u
 the customer has two linked passports until then.`,
 		Example:     "  dcann attestor release --config attestor.yaml customer-4711",
 		Args:        cli.ExactArgs("ACCOUNT|PASSPORT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, func(ctx context.Context, o *settings.AdminClient, args []string) error {
-		if err := cli.ConfirmLoss(ctx, a, "after this, the account can be linked to a second passport while the first link is valid"); err != nil {
+		if err := cli.ConfirmDestructiveAction(ctx, a, "after this, the account can be linked to a second passport while the first link is valid"); err != nil {
 			return err
 		}
 
@@ -267,8 +267,8 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.App
 	}))
 
 	return &orgserver.AppHooks{Public: handler, Admin: admin, Run: server.AsJob(handler.Run), Close: c.Accounts.Close,
-		Checks: func() readiness.List {
-			return readiness.List{
+		Checks: func() readiness.CheckList {
+			return readiness.CheckList{
 				readiness.Fail.Check("attesting", handler.CheckReady()),
 				readiness.Warn.NewCheckFromMessages("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
 			}

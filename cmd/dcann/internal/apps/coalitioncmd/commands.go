@@ -41,7 +41,7 @@ Like a gate, it needs --trust, or --zone and --zone-root.`,
 		Example: `  dcann coalition --coalition did:dcann:fr:b… --sign-key sign.pem --questions savings.json \
     --class AgeRange,FinancialStatus --data ./coalition --trust trust.txt
   dcann coalition --config /etc/dcann/coalition.yaml`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newStatusCommand(a), newPublishCommand(a))
 	return c
@@ -55,7 +55,7 @@ func newStatusCommand(a *program.Session) *cobra.Command {
 they have no added noise, so they reveal when a single person joins.`,
 		Example:     "  dcann coalition status --config coalition.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, func(ctx context.Context, o *settings.AdminClient, _ []string) error {
 		var s coalition.Status
 		if err := o.Call(ctx, http.MethodPost, pathStatus, nil, &s); err != nil {
@@ -128,7 +128,7 @@ command warns, and prompts in a terminal.
 If a vault is unreachable, nothing is published and the exit code is 3.`,
 		Example:     "  dcann coalition publish --config coalition.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 	}
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
 	return serving.MakeAdminCommand(Kind, a, c, func(ctx context.Context, o *settings.AdminClient, _ []string) (err error) {

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the coalition server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddress: "127.0.0.1:7470", Grace: 10 * time.Second,
-	StorePattern: rowsFile, New: func() settings.Role { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
+	StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"
@@ -165,7 +165,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.App
 	}))
 
 	return &orgserver.AppHooks{Public: c.Handler(), Admin: admin, Run: server.AsJob(c.Run),
-		Checks: func() readiness.List { return checks(c.Status()) },
+		Checks: func() readiness.CheckList { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()
 			return rows.Close()
@@ -193,14 +193,14 @@ func collect(s metric.SampleWriter, status coalition.Status) {
 	}
 }
 
-func checks(s coalition.Status) readiness.List {
+func checks(s coalition.Status) readiness.CheckList {
 	var vaults []string
 	for provider, gate := range s.Gates {
 		if gate.Problem != "" {
 			vaults = append(vaults, text.EscapeControls(fmt.Sprintf("the vault of %s: %s", provider, gate.Problem)))
 		}
 	}
-	return readiness.List{
+	return readiness.CheckList{
 		readiness.Fail.NewCheckFromMessages("record", s.Problem),
 		readiness.Warn.NewCheckFromMessages("count", s.Failure),
 		readiness.Warn.NewCheckFromMessages("vaults", vaults...),

@@ -53,7 +53,7 @@ the request. For a sign-in alone, the command prints the holder's passport ident
 state, so you must accept each LINK only once, and only from the session that it was created for.`,
 		Example:     `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
 		Args:        cli.ExactArgs("LINK", "ANSWER"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.link = args[0]
 			opts.answer = args[1]

@@ -52,7 +52,7 @@ func newFetchListCommand(s *program.Session) *cobra.Command {
 		Long:        `Prints each file's URL; -o json adds the name, size and time. A listing counts as an access.`,
 		Example:     `  dcann fetch ls --key sign.pem alice.grant`,
 		Args:        cli.ExactArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchList(c.Context(), &opts)
@@ -95,7 +95,7 @@ func newFetchGetCommand(s *program.Session) *cobra.Command {
 the grant covers one strand, the file name is enough.`,
 		Example:     `  dcann fetch get --key sign.pem alice.grant 2026.json`,
 		Args:        cli.ExactArgs("GRANT", "NAME|URL"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.file = args[1]
@@ -170,7 +170,7 @@ duplicate signed lines.`,
 		Example: `  dcann fetch append --key sign.pem alice.grant order.json
   dcann fetch append --key sign.pem --shape purchase alice.grant orders.ndjson`,
 		Args:        cli.ExactArgs("GRANT", "FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.file = args[1]

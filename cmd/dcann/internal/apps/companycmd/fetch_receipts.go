@@ -42,7 +42,7 @@ If a receipt is missing, out of order, or void because its key was stolen, the l
 the exit code is 1.`,
 		Example:     `  dcann fetch receipts --key sign.pem alice.grant`,
 		Args:        cli.ExactArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchReceipts(c.Context(), opts)
@@ -101,7 +101,7 @@ func newFetchGiveUpCommand(s *program.Session) *cobra.Command {
 in their receipts.`,
 		Example:     `  dcann fetch give-up --key sign.pem alice.grant`,
 		Args:        cli.ExactArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runFetchGiveUp(c.Context(), &opts)
@@ -111,7 +111,7 @@ in their receipts.`,
 
 func runFetchGiveUp(ctx context.Context, opts *grantOptions) error {
 	return opts.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
-		if err := cli.ConfirmLoss(ctx, opts.session, "this ends the grant permanently: only %s can give a new one", g.Iss); err != nil {
+		if err := cli.ConfirmDestructiveAction(ctx, opts.session, "this ends the grant permanently: only %s can give a new one", g.Iss); err != nil {
 			return err
 		}
 		r, err := c.GiveUp(ctx, g)

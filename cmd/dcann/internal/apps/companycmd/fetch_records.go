@@ -39,7 +39,7 @@ records are printed and the exit code is nonzero.`,
 		Example: `  dcann fetch records --key sign.pem alice.grant purchase
   dcann fetch records --key sign.pem --from 2026-01 --to 2026-03 -o csv alice.grant purchase > alice.csv`,
 		Args:        cli.ExactArgs("GRANT", "SHAPE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads, cli.CSVOutputAnnotation: "yes"},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads, cli.CSVOutputAnnotation: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.shape = args[1]

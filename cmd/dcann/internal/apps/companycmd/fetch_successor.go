@@ -28,7 +28,7 @@ NAME and PROVIDER from the holder. If the holder signed it as the successor of G
 terms, it is printed and appended to the GRANT file.`,
 		Example:     `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("GRANT", "NAME", "PROVIDER"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			opts.name = args[1]

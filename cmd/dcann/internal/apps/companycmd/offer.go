@@ -55,7 +55,7 @@ func newOfferListCommand(s *program.Session) *cobra.Command {
 		Long:        "Lists the offers in the file, offline. To see which ones wallets accept, use dcann offer check.",
 		Example:     "  dcann offer list --file /srv/www" + grant.PathOffers,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	addFileFlag(c, &opts.file)
 	c.RunE = func(*cobra.Command, []string) error { return runOfferList(opts) }
@@ -85,7 +85,7 @@ func newOfferWithdrawCommand(s *program.Session) *cobra.Command {
 Existing grants, and your promises in them, stay in force.`,
 		Example:     "  dcann offer withdraw city-bike",
 		Args:        cli.MinimumArgs("ID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)

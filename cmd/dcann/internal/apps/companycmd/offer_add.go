@@ -39,7 +39,7 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
       --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --life P90D --discount 10 \
       --redirect-uri https://shop.example/accepted did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	opts.add(c.Flags())
 	c.Flags().StringVar(&opts.listing.ID, "id", "", "your name for the offer, such as city-bike; recorded in the resulting grants")
@@ -83,7 +83,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 		if err != nil {
 			return program.ClassifyConfigError(err)
 		}
-		return editOffers(s, opts.file, func(f *offers.File) error { return f.Put(o, s.Now()) })
+		return editOffers(s, opts.file, func(f *offers.File) error { return f.PutOffer(o, s.Now()) })
 	})
 }
 

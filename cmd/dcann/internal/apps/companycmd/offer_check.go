@@ -29,7 +29,7 @@ validates each line. If a wallet would skip an offer, the command says why, and 
 --file validates a local file instead.`,
 		Example:     "  dcann offer check did:dcann:xz:b…",
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	c.Flags().StringVar(&opts.file, "file", "", "validate this `file` instead of the published one")

@@ -33,7 +33,7 @@ it weekly from a timer, and after changing your key. An offer that a wallet woul
 unchanged, and the exit code is 1.`,
 		Example:     "  dcann offer renew --key sign.pem --file /srv/www" + grant.PathOffers,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	addFileFlag(c, &opts.file)
@@ -85,7 +85,7 @@ func renewOffers(ctx context.Context, opts *offerRenewOptions, f *offers.File, d
 				o, err = shop.Offer(ctx, o.Listing, opts.valid)
 			}
 			if err == nil {
-				err = f.Put(o, opts.session.Now())
+				err = f.PutOffer(o, opts.session.Now())
 			}
 			if err != nil {
 				refused = errors.Join(refused, fmt.Errorf("%s was not renewed: %w", id, err))

@@ -31,7 +31,7 @@ Do not attach the grant to that browser's session or account, because holders ca
 links. Use the passport named in the grant.`,
 		Example:     `  dcann offer take --key sign.pem "$answer" > alice.grant`,
 		Args:        cli.ExactArgs("ANSWER"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	addFileFlag(c, &opts.file)
 	c.RunE = func(c *cobra.Command, args []string) error {

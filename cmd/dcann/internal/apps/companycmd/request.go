@@ -52,7 +52,7 @@ covers the request. For a sign-in alone, omit all flags that describe a grant.`,
       --life P1D --redirect-uri https://shop.example/back did:dcann:xz:b…
   dcann request --key sign.pem --sign-in --redirect-uri https://shop.example/back did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	f := c.Flags()
 	opts.add(f)

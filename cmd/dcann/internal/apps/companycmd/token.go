@@ -22,7 +22,7 @@ func NewTokenCommand(s *program.Session) *cobra.Command {
 the token can use the grant, so send it nowhere else. For GRANT, see dcann fetch.`,
 		Example:     `  curl -H "Authorization: Bearer $(dcann token --key sign.pem alice.grant)" https://vault.example/s/k3v…/`,
 		Args:        cli.ExactArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grantFile = args[0]
 			return runToken(c.Context(), &opts)

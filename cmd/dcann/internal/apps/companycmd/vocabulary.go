@@ -36,7 +36,7 @@ arguments, it lists the terms that match all of them, and their direct children.
 special category of data under GDPR Article 9. The exit code is 1 if nothing matches.`,
 		Example: `  dcann vocabulary health
   dcann vocabulary -o json`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, words []string) error {
 			return runVocabulary(&vocabularyOptions{session: s, words: words})
 		},

@@ -16,7 +16,7 @@ import (
 
 // Kind describes the connector server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
-	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.Role { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
+	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 func NewCommand(a *program.Session) *cobra.Command {
 	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
@@ -29,7 +29,7 @@ events, but no customer data.
 Start with dcann connector init, which writes the settings. Browsers and vaults must be able to
 reach --http on your accredited domain. Expose --api only to your applications.`,
 		Example:     `  dcann connector --config connector/connector.yaml`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))
 	return c

@@ -39,7 +39,7 @@ const settingsFile = "connector.yaml"
 type initOptions struct {
 	session  *program.Session
 	flags    *pflag.FlagSet
-	dir      orginit.Dir
+	dir      orginit.ConfigDir
 	name     string
 	rotation string
 	first    firstSettings
@@ -63,10 +63,10 @@ If the company is already registered, pass --company and --sign-key instead of -
       --webhook https://shop.example/webhook --wallet-url https://wallet.example/
   dcann connector init --dir connector`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	f := c.Flags()
-	o := &initOptions{session: a, flags: f, dir: orginit.Dir{Session: a}}
+	o := &initOptions{session: a, flags: f, dir: orginit.ConfigDir{Session: a}}
 	f.StringVar(&o.dir.Name, "dir", "", "directory for the settings, the keys and the data")
 	program.EditedFile.DeclareFlag(f, "dir")
 	f.StringVar(&o.name, "name", "", "the company's legal name")

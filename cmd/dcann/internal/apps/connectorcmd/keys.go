@@ -32,7 +32,7 @@ their permissions are kept. Logins in progress must start again, and access toke
 Restart your applications afterwards, because they may have cached the old public keys.`,
 		Example:     "  dcann connector rotate-keys --config connector.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Emergency},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Emergency},
 	}, func(ctx context.Context, o *settings.AdminClient, _ []string) error {
 		if err := o.Call(ctx, http.MethodPost, pathRotateKeys, nil, nil); err != nil {
 			return err

@@ -40,7 +40,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 
 		rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		defer rows.Close()
-		c := rogue.Must(connector.Open(t.Context(), connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.Resolver(),
+		c := rogue.Must(connector.Open(t.Context(), connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.NewResolver(),
 			Vaults: w.Transport, Hooks: w.Transport, Settings: connector.Settings{URL: "https://shop.example",
 				Applications: []customers.Application{{ID: "shop", Secret: "the-secret-of-the-shop-application",
 					RedirectURIs: []string{"https://shop.example/back"}, WebhookURL: receiver.URL, WebhookSecret: webhooks.NewSigningSecret()}}}}))

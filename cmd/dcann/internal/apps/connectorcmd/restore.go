@@ -39,7 +39,7 @@ login. Customers that you have deleted since the backup (DELETE /v1/customers/{d
 delete them again. The login keys are new, so logins in progress must start again.`,
 		Example: `  dcann connector restore --config connector.yaml --identity backup-key.txt
   dcann connector restore --rehearse scratch connector-2026-07-01.backup`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	s := Kind.AddFlagsToSubcommand(a, c, "config", "data", "store")
@@ -84,7 +84,7 @@ func runRestore(ctx context.Context, a *program.Session, s *settings.Settings, o
 
 	done, err := restore(ctx, s, backup)
 	if err != nil {
-		return program.ClassifyConfigError(backup.Cause(err))
+		return program.ClassifyConfigError(backup.UnderlyingReadError(err))
 	}
 
 	a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
@@ -178,9 +178,9 @@ func runTestRestore(ctx context.Context, dir string, backup *backups.Reader) (no
 
 	restored, err := connector.Restore(ctx, backup, rows)
 	if err != nil {
-		return none, program.ClassifyConfigError(backup.Cause(err))
+		return none, program.ClassifyConfigError(backup.UnderlyingReadError(err))
 	}
-	counts, err := customers.Verify(ctx, rows)
+	counts, err := customers.VerifyAndCountRows(ctx, rows)
 	if err != nil {
 		return none, fmt.Errorf("the backup is whole, but the check of its content failed: %w", err)
 	}

@@ -46,7 +46,7 @@ func (s backedUpStore) start(data string) *rollbackCheck {
 
 // addFile creates an empty backup file without recording it in the store, and returns its name.
 func (s backedUpStore) addFile(of *rollbackCheck) string {
-	name := "connector-example-" + time.Now().UTC().Format("20060102T150405Z") + "-" + of.runs.Last().Timeline + ".backup"
+	name := "connector-example-" + time.Now().UTC().Format("20060102T150405Z") + "-" + of.runs.LastPeriod().Timeline + ".backup"
 	rogue.Must(0, os.WriteFile(filepath.Join(s.dir, name), nil, 0o600))
 	return name
 }

@@ -47,7 +47,7 @@ No data leaves this machine, and nothing is kept without --data.`,
   dcann demo --full
   dcann demo --once && echo it works`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	}
 
 	c.Flags().BoolVar(&o.Once, "once", false, "exit after the story; the exit code reports success or failure")

@@ -20,7 +20,7 @@ func newLoginCommand(s *program.Session) *cobra.Command {
 Because it checks nothing, it listens only on loopback.`,
 		Example:     "  dcann demo login --http localhost:7461",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	}
 
 	address := c.Flags().String("http", "localhost:7461", "loopback listen address, host:port")

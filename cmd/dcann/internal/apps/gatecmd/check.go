@@ -33,7 +33,7 @@ upstream's failure names the request and the expected response. The exit code is
 		Example: `  dcann gate check --config gate.yaml
   dcann gate check --upstream https://dav.internal/vault/ --upstream-auth-file credential`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	s := Kind.AddFlagsToSubcommand(a, c, "config", "store", "bucket", "bucket-endpoint", "bucket-region", "bucket-instance-role", "upstream",
 		"upstream-auth-file")
@@ -128,7 +128,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 	}
 
 	if s.vault != nil {
-		for _, f := range s.vault.Check(ctx) {
+		for _, f := range s.vault.RunCompatibilityChecks(ctx) {
 			r.add("upstream", f.Test, f.Quirk, f.Err)
 		}
 	}

@@ -100,7 +100,7 @@ closed their passport before that month. To determine that, the gate looks up ev
 to 100 per second. With --retry, the listing resumes after a gate restart.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 	}
 	var month cli.MonthFlag
 	c.Flags().Var(&month, "month", "month to report, such as 2026-07 (default: this month)")
@@ -135,7 +135,7 @@ func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Cust
 		before := len(all)
 		err = readArray(body, func(c gate.Customer) {
 			all = append(all, c)
-			progress.Count(len(all), 0)
+			progress.SetItemsDone(len(all), 0)
 		})
 		body.Close()
 
@@ -186,7 +186,7 @@ func newCustomerShowCommand(a *program.Session) *cobra.Command {
 		Use:         "show PASSPORT",
 		Short:       "show a customer's details and monthly usage",
 		Long:        "Shows a customer's label, plan, quota, stored data and usage. -o csv prints one row per month.",
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 	}, func(ctx context.Context, o *operator, id registry.ID) error {
 		var c gate.Customer
 		if err := o.call(ctx, admin.PathCustomer, admin.Request{Passport: id}, &c); err != nil {
@@ -237,7 +237,7 @@ func newCustomerSetCommand(a *program.Session) *cobra.Command {
 current usage deletes nothing, but blocks new files until usage is below it. A gate with an upstream
 stores quotas, but does not enforce them.`,
 		Example:     "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	profile := addProfileFlags(c)
 
@@ -275,7 +275,7 @@ gate's revocation journal.
 
 Verify independently that the request comes from the customer. Wallets cannot purge, because a thief
 with the device could then destroy data permanently.`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	return passportCommand(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		var before, after gate.Customer

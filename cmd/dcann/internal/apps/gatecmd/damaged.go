@@ -23,7 +23,7 @@ bucket or DATA/files. The gate rechecks it within an hour. With --upstream, the 
 damage.`,
 		Example:     "  dcann gate file damaged --config gate.yaml --scrub",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	scrub := c.Flags().Bool("scrub", false, "first run an integrity check of all files, at full speed")
 

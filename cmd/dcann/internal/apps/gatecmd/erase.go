@@ -34,7 +34,7 @@ the folders that may remain there, and exits with 1. Delete them, and rerun it w
 
 With several gates, run the command on each, because each gate caches passports. It is safe to
 rerun.`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	wait := c.Flags().Bool("wait", false, "scan the whole vault for leftovers now, at full speed")
 	deleted := c.Flags().Bool("files-deleted", false, "confirm that you have deleted the upstream's folders that an earlier run named")

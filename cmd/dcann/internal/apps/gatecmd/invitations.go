@@ -81,7 +81,7 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 		Example: `  dcann gate invite --config gate.yaml accounts.csv --class PersonalDocuments --out invitations.csv
   dcann gate invite --config gate.yaml --valid 48h --label "Anna Berg" --plan plus --quota 50GiB`,
 		Args:        cli.OptionalArg("LIST"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	f := c.Flags()
 	opts := &inviteOptions{profile: addProfileFlags(c)}
@@ -131,7 +131,7 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 		Long:        "Lists the invitations from dcann gate invite, oldest first. The gate does not store their codes.",
 		Example:     "  dcann gate invitation list --config gate.yaml -o csv",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 	}, listInvitations)
 
 	cancel := adminCommand(a, &cobra.Command{
@@ -141,7 +141,7 @@ func newInvitationCommand(a *program.Session) *cobra.Command {
 dcann gate invitation list.`,
 		Example:     "  dcann gate invitation cancel --config gate.yaml 3f9c0a17be42",
 		Args:        cli.ExactArgs("ID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}, func(ctx context.Context, o *operator, args []string) error {
 		in := admin.Request{ID: args[0]}
 		if err := o.longCall(ctx, admin.PathCancelInvitation, in, nil); err != nil { // the gate may have to search for the id

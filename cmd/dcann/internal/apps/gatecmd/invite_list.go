@@ -288,7 +288,7 @@ func (l *accountList) batch() (all []account, _ error) {
 	}
 
 	for size := 0; ; {
-		row, err := l.table.Next()
+		row, err := l.table.NextRow()
 		if err == io.EOF {
 			return all, nil
 		}

@@ -24,7 +24,7 @@ Erasing a customer deletes the orphans that can be traced to them. For an untrac
 written by another program, inspect the content, and return or delete it yourself.`,
 		Example:     "  dcann gate file orphans --config gate.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	passport := c.Flags().String("passport", "", "list only this passport's orphans")
 	return adminCommand(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {

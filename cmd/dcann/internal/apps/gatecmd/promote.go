@@ -26,7 +26,7 @@ The command watches the bucket for 30 seconds, and refuses if the original is st
 on one of the gates that share --store. It is safe to rerun.`,
 		Example:     "  dcann gate promote --config gate.yaml",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	prompt := &cli.Prompt{Session: a}
 

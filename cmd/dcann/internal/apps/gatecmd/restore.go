@@ -74,7 +74,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
   dcann gate restore --config gate.yaml --identity backup-key.txt --accept-journal-copy 2026-07-01T14:30:00Z
   dcann gate restore --config gate.yaml --rehearse ./scratch vault-2026-07-01.backup
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	s := Kind.AddFlagsToSubcommand(a, c, "config", "data", "revocations", "store", "bucket", "bucket-endpoint", "bucket-region",
 		"bucket-instance-role")
@@ -124,7 +124,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 			// Use the default stores, which are all under dir, and ignore the gate's store settings.
 			done, err := o.restore(ctx, backup, new(storeSettings), dir)
 			if err != nil {
-				return backups.TestRestoreResult{}, program.ClassifyConfigError(backup.Cause(err))
+				return backups.TestRestoreResult{}, program.ClassifyConfigError(backup.UnderlyingReadError(err))
 			}
 
 			found := o.findings(a, done)
@@ -143,7 +143,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 	}
 	done, err := o.restore(ctx, backup, stores, data)
 	if err != nil {
-		return program.ClassifyConfigError(backup.Cause(err))
+		return program.ClassifyConfigError(backup.UnderlyingReadError(err))
 	}
 
 	lastbackup.EndTimeline(data)
@@ -187,7 +187,7 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 	withoutJournals.plan = new(gatebackups.RestorePlan)
 	done, err := withoutJournals.restore(ctx, backup, new(storeSettings), dir)
 	if err != nil {
-		return backup.Cause(err)
+		return backup.UnderlyingReadError(err)
 	}
 	if done.Damaged > 0 || done.DamagedRows > 0 {
 		return grant.Errorf(vault.Damaged, "some of its files or rows are damaged")

@@ -66,9 +66,9 @@ overwrites a file.`,
       --upstream https://storage.internal/ --upstream-auth-file credential
   dcann gate init --dir vault`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
-	dir := orginit.Dir{Session: a}
+	dir := orginit.ConfigDir{Session: a}
 	c.Flags().StringVar(&dir.Name, "dir", "", "directory for the settings, the keys and the data")
 	program.EditedFile.DeclareFlag(c.Flags(), "dir")
 	cli.RequireFlags(c, "dir")
@@ -103,7 +103,7 @@ overwrites a file.`,
 
 // create writes the keys, registers the provider, and writes the settings file. It returns the settings text. The settings file
 // is written last, so its presence means that the command has finished.
-func (s *firstSettings) create(ctx context.Context, dir orginit.Dir) (text []byte, err error) {
+func (s *firstSettings) create(ctx context.Context, dir orginit.ConfigDir) (text []byte, err error) {
 	rotation := dir.Path(orginit.RotationKeyFile)
 	sign := dir.Path(orginit.SigningKeyFile)
 	if err := dir.Session.RejectUnusedPassphrase(cli.EncryptKeysAdvice, rotation, sign); err != nil {
@@ -172,7 +172,7 @@ func (s *firstSettings) derive() error {
 }
 
 // check rejects flags that would keep the gate from starting. It runs before anything is written or registered.
-func (s *firstSettings) check(dir orginit.Dir) error {
+func (s *firstSettings) check(dir orginit.ConfigDir) error {
 	if _, _, err := net.SplitHostPort(s.HTTP); err != nil {
 		return fmt.Errorf("--http %q: expected host:port", s.HTTP)
 	}
@@ -189,7 +189,7 @@ func (s *firstSettings) check(dir orginit.Dir) error {
 }
 
 // reportSteps prints the status of the provider named in the settings text, and the remaining setup steps.
-func reportSteps(ctx context.Context, dir orginit.Dir, text []byte) error {
+func reportSteps(ctx context.Context, dir orginit.ConfigDir, text []byte) error {
 	file := dir.Path(settingsFile)
 	s := gatecmd.Kind.AddFlagsToSubcommand(dir.Session, nil)
 	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), file); err != nil {

@@ -43,7 +43,7 @@ func newCompareQuestionsCommand(s *program.Session) *cobra.Command {
 		Long:        "Shows each question's name and text, and the lower bounds of its ranges.",
 		Example:     "  dcann compare questions did:dcann:xz:b…",
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, runCompareQuestions)
 }
 
@@ -132,7 +132,7 @@ shows the coalition's request, and prompts you to grant it. The coalition sees y
 passport. Everyone else sees only counts with added noise.`,
 		Example:     "  dcann compare answer did:dcann:xz:b… age=34 income=31000 value=12000",
 		Args:        cli.MinimumArgs("DID", "NAME=NUMBER"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.coalition = args[0]
 			opts.numbers = args[1:]
@@ -191,7 +191,7 @@ func newCompareWithdrawCommand(s *program.Session) *cobra.Command {
 		Long:        "Revokes the coalition's grant, and deletes the strand with your answer. Published tables do not change.",
 		Example:     "  dcann compare withdraw did:dcann:xz:b…",
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, runCompareWithdraw)
 }
 

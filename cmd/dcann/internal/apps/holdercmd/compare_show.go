@@ -36,7 +36,7 @@ TO, and NAME=NUMBER to one range.
 Groups of fewer than 200 get no chart or rank, because the noise would dominate.`,
 		Example:     "  dcann compare show did:dcann:xz:b… age=30..49",
 		Args:        cli.MinimumArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, runCompareShow)
 }
 

@@ -58,7 +58,7 @@ your wallet drops the grant without a receipt.`,
 		Example: `  dcann grant revoke bciqk3v5xa2m
   dcann grant revoke "Corner Shop"`,
 		Args:        cli.MinimumArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Emergency},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Emergency},
 	}, runGrantRevoke)
 }
 
@@ -106,7 +106,7 @@ redirects the company to the new grant, so it does not have to ask you again. An
 be renewed: start again at the company's site.`,
 		Example:     `  dcann grant renew bciqk3v5xa2m --days 30`,
 		Args:        cli.MinimumArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.grants = args
 			return withPassport(c.Context(), opts, runGrantRenew)
@@ -140,7 +140,7 @@ because it may have missed revocations. Confirm the ones that you still want, an
 If another device has replaced a lost grant, that grant is dropped and its successor applies.`,
 		Example:     `  dcann grant confirm bciqk3v5xa2m`,
 		Args:        cli.MinimumArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 	}, runGrantConfirm)
 }
 

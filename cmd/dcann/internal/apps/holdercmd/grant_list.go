@@ -45,7 +45,7 @@ such as epoch-changed after a sale, appear only with --check.`,
 		Example: `  dcann grant list
   dcann grant list --all -o json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runGrantList)
 		},
@@ -59,7 +59,7 @@ such as epoch-changed after a sale, appear only with --check.`,
 func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passport) error {
 	find := p.Grants.List
 	if opts.all {
-		find = func(ctx context.Context) ([]*holder.Grant, error) { return p.Grants.History(ctx) }
+		find = func(ctx context.Context) ([]*holder.Grant, error) { return p.Grants.FindIncludingEnded(ctx) }
 	}
 	list, unreached := find(ctx)
 	unreached = cmp.Or(p.Closing.CheckNotClosed(), unreached)
@@ -99,7 +99,7 @@ func newGrantShowCommand(s *program.Session) *cobra.Command {
 		Short:       "describe a grant in plain language",
 		Example:     `  dcann grant show bciqk3v5xa2m`,
 		Args:        cli.ExactArgs("GRANT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, runGrantShow)
 }
 

@@ -52,7 +52,7 @@ func newLinkGetCommand(s *program.Session) *cobra.Command {
 The link is then verified and stored in your vault. The attestor learns your passport identifier.`,
 		Example:     `  dcann link get --kind mobile did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("ATTESTOR"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.attestor = args[0]
 			return withPassport(c.Context(), opts, runLinkGet)
@@ -105,7 +105,7 @@ func newLinkAddCommand(s *program.Session) *cobra.Command {
 FILE can be - for standard input.`,
 		Example:     `  dcann link add passport.sd-jwt`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return withPassport(c.Context(), opts, runLinkAdd)
@@ -145,7 +145,7 @@ func newLinkListCommand(s *program.Session) *cobra.Command {
 such as link-expired or attestor-inactive.`,
 		Example:     `  dcann link list`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, runLinkList)
 }
 
@@ -176,7 +176,7 @@ func newLinkRemoveCommand(s *program.Session) *cobra.Command {
 of that kind. Grants that disclose the link stay active: end them with dcann grant revoke.`,
 		Example:     `  dcann link remove mobile`,
 		Args:        cli.ExactArgs("LINK"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}, runLinkRemove)
 }
 

@@ -62,7 +62,7 @@ func NewOfferShowCommand(s *program.Session) *cobra.Command {
 you view.`,
 		Example:     "  dcann offer show city-bike@shop.example",
 		Args:        cli.ExactArgs("OFFER"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return runOfferShow(c.Context(), opts)
@@ -113,7 +113,7 @@ OFFER is ID@DOMAIN, from dcann offer find. If you have already accepted the offe
 prints the link again.`,
 		Example:     "  dcann offer accept city-bike@shop.example",
 		Args:        cli.ExactArgs("OFFER"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.offer = args[0]
 			return withPassport(c.Context(), opts, runOfferAccept)

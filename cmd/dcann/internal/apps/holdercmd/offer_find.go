@@ -126,7 +126,7 @@ func NewOfferFindCommand(s *program.Session) *cobra.Command {
 Offers that pay are listed first, by their total over the grant's duration, followed by discounts.`,
 		Example:     "  dcann offer find --wallet-url https://wallet.example/",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return withPassport(c.Context(), opts, runOfferFind)
 		},

@@ -30,7 +30,7 @@ saves.`,
 		Example: `  dcann owed
   dcann owed -o csv "Corner Shop" > statement.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 	}, runOwed)
 }
 

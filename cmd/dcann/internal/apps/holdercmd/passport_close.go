@@ -32,7 +32,7 @@ interrupted, rerun it. After 72 hours, you can remove the passport from its regi
 dcann passport erase.`,
 		Example:     `  dcann passport close --out last-copy.zip`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if opts.out == "-" || opts.out == "" {
 				return errtag.Usagef("--out: expected the name of a file")

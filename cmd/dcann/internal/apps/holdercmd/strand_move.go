@@ -55,7 +55,7 @@ old grants.`,
 			}
 			return cli.MinimumArgs("STRAND")(c, args)
 		},
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strands = args
 			run, err := opts.choose(c)
@@ -161,7 +161,7 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 }
 
 func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
-	list, unreached := p.Moves.Unfinished(ctx, opts.strands...)
+	list, unreached := p.Moves.ListUnfinishedMoves(ctx, opts.strands...)
 	err := render.PrintTableOrJSON(opts.session, list, "STRAND\tSTAGE\tOTHER VAULT\tPROVIDER", func(u holder.UnfinishedMove) []string {
 		return []string{u.Strand, string(u.Stage), u.Vault, string(u.Other)}
 	})
@@ -172,6 +172,6 @@ func runListMoves(ctx context.Context, opts *strandMoveOptions, p *holder.Passpo
 // when they build the list.
 func warnOfMoves(s *program.Session, list []holder.UnfinishedMove) {
 	for _, u := range list {
-		s.Say("WARNING: %v", u.Problem())
+		s.Say("WARNING: %v", u.AsError())
 	}
 }

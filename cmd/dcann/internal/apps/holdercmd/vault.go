@@ -49,7 +49,7 @@ is interrupted, rerun it.`,
 		Example: `  dcann vault add purchases --class PurchasesAndSpendingHabit --provider did:dcann:xz:b…
   dcann vault add health --class Health`,
 		Args:        cli.ExactArgs("STRAND"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.strand = args[0]
 			return withPassport(c.Context(), opts, runVaultAdd)
@@ -85,7 +85,7 @@ strand of your passport, and the command lists what is in them. No company gets 
 names its provider, and works for only one passport. If the command is interrupted, rerun it.`,
 		Example:     "  dcann vault join k3v…@did:dcann:fr:b…",
 		Args:        cli.ExactArgs("CODE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 	}, runVaultJoin)
 }
 
@@ -139,7 +139,7 @@ strand or a folder, lists its files with their size and modification time.
   dcann vault ls purchases/2026
   dcann vault ls --deleted`,
 		Args:        cli.OptionalArg("STRAND"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = strings.Join(args, "")
 			return withPassport(c.Context(), opts, runVaultLs)
@@ -222,7 +222,7 @@ command also prompts for a single file.`,
 		Example: `  dcann vault rm purchases/2026.json
   dcann vault rm purchases`,
 		Args:        cli.ExactArgs("STRAND[/NAME]"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, runVaultRm)
 }
 
@@ -265,7 +265,7 @@ strand has moved since then, a file without such a version gets its oldest one.`
   dcann vault undelete purchases
   dcann vault undelete purchases --at 2026-03-01T12:00:00Z`,
 		Args:        cli.ExactArgs("STRAND[/NAME]"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultUndelete)
@@ -299,7 +299,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 		opts.session.Say("brought back %s/%s", d.Place, d.Name)
 	}
 	if name == "" {
-		moves, _ := p.Moves.Unfinished(ctx, strand)
+		moves, _ := p.Moves.ListUnfinishedMoves(ctx, strand)
 		warnOfMoves(opts.session, moves)
 	}
 

@@ -36,7 +36,7 @@ your vault recorded that you deleted or overwrote that file. Other old data is k
     NAME.TIME.zip, and the command fails.`,
 		Example:     `  dcann vault export copy.zip`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, runVaultExport)
 	cli.MarkLastArgAsOutput(c, program.EditedFile)
 	return c

@@ -55,7 +55,7 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
   dcann vault get purchases/scans/march.pdf --out march.pdf
   dcann vault get purchases/scans/ --out Scans`,
 		Args:        cli.ExactArgs("STRAND/NAME"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.path = args[0]
 			return withPassport(c.Context(), opts, runVaultGet)

@@ -57,7 +57,7 @@ requests, the command waits up to the same limit, which --retry can extend.`,
   dcann vault put purchases Receipts
   echo '{"size":38}' | dcann vault put purchases/shoes.json -`,
 		Args:        cli.MinimumArgs("STRAND[/NAME]", "FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.to = args[0]
 			opts.files = hostfs.ExpandWildcards(args[1:])
@@ -267,7 +267,7 @@ func (u *uploads) confirmOverwriting(ctx context.Context) error {
 	}
 
 	first := u.files[slices.IndexFunc(u.files, func(t *transfer) bool { return stored[t].Name != "" })]
-	return cli.ConfirmLoss(ctx, u.session, "this overwrites %s, starting with %s/%s. The vault keeps no old versions",
+	return cli.ConfirmDestructiveAction(ctx, u.session, "this overwrites %s, starting with %s/%s. The vault keeps no old versions",
 		text.CountWithNoun(len(stored), "file", "files"), u.strand, first.Name)
 }
 

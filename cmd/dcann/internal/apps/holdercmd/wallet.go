@@ -42,7 +42,7 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 		Example: `  dcann wallet init --registry https://registry.example
   id=$(dcann wallet init --sheet sheet.txt)`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runWalletInit(c.Context(), opts)
 		},

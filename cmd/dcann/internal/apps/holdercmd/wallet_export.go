@@ -44,7 +44,7 @@ The passphrase comes from --passphrase-file or DCANN_PASSPHRASE, or you are prom
 is an age-encrypted tar.gz, so other tools can open it. Use - for standard output.`,
 		Example:     `  dcann wallet export wallet.age`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runWalletExport(opts)
@@ -115,7 +115,7 @@ device, use dcann wallet recover instead.`,
 		Example: `  dcann wallet import wallet.age
   dcann wallet import --wallet restored wallet.age`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runWalletImport(opts)

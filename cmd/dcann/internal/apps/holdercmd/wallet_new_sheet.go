@@ -54,7 +54,7 @@ func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet
 
 	text, err := program.ReadRawFile(file, sheet.MaxBytes)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := program.NewFile.Check(file); err != nil {
+		if err := program.NewFile.CheckSafeToWrite(file); err != nil {
 			return nil, errtag.Usagef("--new-sheet: %w", err)
 		}
 		return next, nil

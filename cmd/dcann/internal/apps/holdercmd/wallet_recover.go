@@ -71,7 +71,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
   dcann wallet recover --new-sheet new.txt sheet.txt           somebody has seen the sheet
   dcann wallet recover --new-sheet new.txt --lost-sheet        the sheet is lost`,
 		Args:        cli.OptionalArg("SHEET"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.arg = strings.Join(args, "")
 			if err := opts.checkSheetFlags(c.Flags().Changed("new-sheet")); err != nil {
@@ -237,7 +237,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 
 	// An unreachable vault causes only a warning, because the registry enforces the recovery. Rerunning the command would replace
 	// the keys again.
-	moves, err := p.Moves.Unfinished(ctx)
+	moves, err := p.Moves.ListUnfinishedMoves(ctx)
 	if err != nil {
 		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)
 		done.Incomplete = true

@@ -39,7 +39,7 @@ func newWishAddCommand(s *program.Session) *cobra.Command {
 		Short:       "add a wish, or change its expiry",
 		Example:     `  dcann wish add a bicycle --until March`,
 		Args:        cli.MinimumArgs("WORDS"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.text = strings.Join(args, " ")
 			return runWishAdd(opts)
@@ -69,7 +69,7 @@ func newWishListCommand(s *program.Session) *cobra.Command {
 		Short:       "list your wishes",
 		Example:     `  dcann wish list`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
 			return runWishList(s)
 		},
@@ -100,7 +100,7 @@ func newWishRmCommand(s *program.Session) *cobra.Command {
 		Long:        "Removes a wish from your wallet. WORDS is its text, as shown by dcann wish list.",
 		Example:     `  dcann wish rm a bicycle`,
 		Args:        cli.MinimumArgs("WORDS"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.text = strings.Join(args, " ")
 			return runWishRm(opts)

@@ -34,24 +34,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Names of the key files in a Dir.
+// Names of the key files in a ConfigDir.
 const (
 	RotationKeyFile = "rotation.pem"
 	SigningKeyFile  = "sign.pem"
 	backupKeyFile   = "backup-key.txt"
 )
 
-// Dir is the configuration directory that an init command writes to.
-type Dir struct {
+// ConfigDir is the configuration directory that an init command writes to.
+type ConfigDir struct {
 	Session *program.Session
 	Name    string
 }
 
 // Path returns the path of a file in the directory.
-func (d Dir) Path(fileName string) string { return filepath.Join(d.Name, fileName) }
+func (d ConfigDir) Path(fileName string) string { return filepath.Join(d.Name, fileName) }
 
 // Create creates the directory, and writes each of the files that does not exist yet.
-func (d Dir) Create(files map[string][]byte) error {
+func (d ConfigDir) Create(files map[string][]byte) error {
 	if err := durable.MakeDir(d.Name, 0o700); err != nil {
 		return errtag.Usagef("--dir: %w", err)
 	}
@@ -64,7 +64,7 @@ func (d Dir) Create(files map[string][]byte) error {
 }
 
 // Country returns the country of the organisation orgID, or the registry's country if orgID is empty.
-func (d Dir) Country(ctx context.Context, orgID registry.ID) (registry.Country, error) {
+func (d ConfigDir) Country(ctx context.Context, orgID registry.ID) (registry.Country, error) {
 	if orgID != "" {
 		return orgID.Country(), nil
 	}
@@ -74,7 +74,7 @@ func (d Dir) Country(ctx context.Context, orgID registry.ID) (registry.Country, 
 
 // RegisterOrg registers record as an organisation. It first fills in the record's name from orgName, its domain from serverURL,
 // and its signing key from SigningKeyFile. Repeating the call returns the same identifier.
-func (d Dir) RegisterOrg(ctx context.Context, record *registry.Record, orgName, serverURL, rotationKeyFile string) (registry.ID, error) {
+func (d ConfigDir) RegisterOrg(ctx context.Context, record *registry.Record, orgName, serverURL, rotationKeyFile string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {
 		return "", err
@@ -99,7 +99,7 @@ func (d Dir) RegisterOrg(ctx context.Context, record *registry.Record, orgName, 
 }
 
 // FetchOrgRecord returns an organisation's current record. It fails if the organisation lacks the given role.
-func (d Dir) FetchOrgRecord(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
+func (d ConfigDir) FetchOrgRecord(ctx context.Context, id registry.ID, role registry.Role) (wire.Record, error) {
 	c, err := d.Session.Network().ClientWithConsistency(wire.Linearizable)
 	if err != nil {
 		return wire.Record{}, err
@@ -113,7 +113,7 @@ func (d Dir) FetchOrgRecord(ctx context.Context, id registry.ID, role registry.R
 }
 
 // PrintKeyAdvice tells the user to move the rotation key and the backup key off the server, if they are still in the directory.
-func (d Dir) PrintKeyAdvice(w io.Writer) {
+func (d ConfigDir) PrintKeyAdvice(w io.Writer) {
 	if _, err := os.Stat(d.Path(RotationKeyFile)); err == nil {
 		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationKeyFile))
 	}
@@ -132,7 +132,7 @@ func RenderConfigTemplate(templateText string, values any) ([]byte, error) {
 
 // TrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a trust
 // file or a zone root, which TrustSettings adds to filesToWrite.
-func (d Dir) TrustSettings(filesToWrite map[string][]byte) (_ map[string]any, err error) {
+func (d ConfigDir) TrustSettings(filesToWrite map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}
 	if a.CA != "" {
@@ -174,7 +174,7 @@ func CreateKeyIfMissing(path string) error {
 
 // CreateBackupKeyIfRequired returns the public age key for an organisation's backups, and first creates the key if it is missing.
 // It returns "" if the country does not require encrypted backups. If orgID is empty, the registry's country applies.
-func (d Dir) CreateBackupKeyIfRequired(ctx context.Context, orgID registry.ID) (publicKey string, _ error) {
+func (d ConfigDir) CreateBackupKeyIfRequired(ctx context.Context, orgID registry.ID) (publicKey string, _ error) {
 	country, err := d.Country(ctx, orgID)
 	if err != nil || !backups.NeedsEncryption(country) {
 		return "", err

@@ -45,7 +45,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the shapes",
 		Example:     "  dcann shape list",
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(*cobra.Command, []string) error {
 			var all []shapeView
 			for _, sh := range shape.All() {
@@ -67,7 +67,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
   dcann shape show purchase -o json > purchase.schema.json`,
 		Args:        cli.ExactArgs("SHAPE"),
 		ValidArgs:   cli.ShapeNames(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			sh, err := cli.ParseShape(args[0])
 			if err != nil {

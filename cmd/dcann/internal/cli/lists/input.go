@@ -202,7 +202,7 @@ func (l *Reader) Next() (Item, error) {
 		switch {
 		case !l.ended:
 			var row table.Row
-			if row, err = l.Table.Next(); err == nil {
+			if row, err = l.Table.NextRow(); err == nil {
 				l.line = l.offset + row.Line
 				item := newItem(table.Row{Line: l.line, Cells: row.Cells}, l.Table.Key)
 				item.Header = l.Table.Header.Cells

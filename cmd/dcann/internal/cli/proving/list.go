@@ -100,7 +100,7 @@ func (p *VerifyingResolver) findRow(ctx context.Context, id registry.ID, q resol
 			if q.Silence > 0 && !slices.Contains(dead, o.country) { // this country may just be slow, so retry without the short timeout
 				q.Silence = 0
 				again = true
-			} else if p.outages.Failed(o.country, string(o.record), o.wait) {
+			} else if p.outages.RecordFailure(o.country, string(o.record), o.wait) {
 				pause = max(pause, o.wait)
 				again = true
 			}

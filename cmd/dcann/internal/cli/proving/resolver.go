@@ -209,8 +209,8 @@ func (p *VerifyingResolver) outcome(r *resolver.Result, err error, current bool)
 	return nil, e.Refusal()
 }
 
-// Show resolves and prints one record, or its DID document.
-func (p *VerifyingResolver) Show(ctx context.Context, recordID string, asDIDDocument bool) error {
+// PrintRecord resolves and prints one record, or its DID document.
+func (p *VerifyingResolver) PrintRecord(ctx context.Context, recordID string, asDIDDocument bool) error {
 	id, err := program.ParseID(recordID)
 	if err != nil {
 		return err

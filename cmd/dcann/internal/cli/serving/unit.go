@@ -38,7 +38,7 @@ the user dcann, that is the default instead.`,
 		Example: fmt.Sprintf("  %s systemd-unit --config /etc/dcann/%s.yaml > /etc/systemd/system/%s.service\n"+
 			"  systemctl daemon-reload && systemctl enable --now --no-block %[3]s", parent, server, name),
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	config := c.Flags().String("config", "", "configuration file for dcann "+words)
 	user := c.Flags().String("user", name, "user that the "+server+" runs as")
@@ -69,7 +69,7 @@ the user dcann, that is the default instead.`,
 
 // PrintSystemdUnit prints a systemd unit. It wraps the unit in JSON only if -o json is on the command line, so that DCANN_OUTPUT
 // cannot corrupt a unit file.
-func PrintSystemdUnit(a *program.Session, u settings.Unit) error {
+func PrintSystemdUnit(a *program.Session, u settings.SystemdUnit) error {
 	if a.Output != "json" || !a.IsFlagOnCommandLine("output") {
 		return u.Write(a.Stdout)
 	}

@@ -17,8 +17,8 @@ import (
 const ReusedIDWarning = "WARNING: the id %s has named another key before. A program that has cached that key refuses the new one, " +
 	"and accepts the old one. Leave the id out to get an unused one"
 
-// Change is a change to an organisation's signing keys. Apply processes the fields in the order of their declaration.
-type Change struct {
+// KeyChange is a change to an organisation's signing keys. Apply processes the fields in the order of their declaration.
+type KeyChange struct {
 	Remove []string // key IDs; a key that is removed without being retired counts as stolen
 	Retire []string // key IDs
 	Stolen []StolenKey
@@ -41,14 +41,14 @@ type StolenKey struct {
 // Apply applies c to r, which is the record of a new operation. That operation follows pastOperations and is dated issuedAt. The
 // returned notes explain the consequences to the user. The error's kind is Invalid if the change does not fit the record. Notes
 // and errors refer to the flags of "dcann org update".
-func (c Change) Apply(r *registry.Record, pastOperations []registry.Accepted, issuedAt int64) (notes []string, err error) {
+func (c KeyChange) Apply(r *registry.Record, pastOperations []registry.Accepted, issuedAt int64) (notes []string, err error) {
 	e := &editor{Record: r, past: pastOperations, ring: registry.KeyringOf(pastOperations), iat: issuedAt}
 	err = e.apply(c)
 	return e.notes, err
 }
 
 // ReusedIDs returns the IDs in c.Add that named a different key in one of the past operations.
-func (c Change) ReusedIDs(pastOperations []registry.Accepted) (ids []string) {
+func (c KeyChange) ReusedIDs(pastOperations []registry.Accepted) (ids []string) {
 	for _, k := range c.Add {
 		if wallet.TakenKeyIDs(pastOperations, k.Key)[k.ID] {
 			ids = append(ids, k.ID)
@@ -58,7 +58,7 @@ func (c Change) ReusedIDs(pastOperations []registry.Accepted) (ids []string) {
 }
 
 // AdviceForInvalidatedKeys returns advice for each key whose signatures c invalidates. Pass the record as it was before Apply.
-func (c Change) AdviceForInvalidatedKeys(r *registry.Record) (remedies []string) {
+func (c KeyChange) AdviceForInvalidatedKeys(r *registry.Record) (remedies []string) {
 	var voided []string
 	for _, id := range c.Remove {
 		if k, ok := r.Key(id); ok && k.Retired == nil {
@@ -100,7 +100,7 @@ func each[T any](list []T, do func(T) error) error {
 	return nil
 }
 
-func (e *editor) apply(c Change) error {
+func (e *editor) apply(c KeyChange) error {
 	if i := slices.IndexFunc(c.Remove, func(id string) bool { return slices.Contains(c.Retire, id) }); i >= 0 {
 		return invalid("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
 			"a removed one does not", c.Remove[i])

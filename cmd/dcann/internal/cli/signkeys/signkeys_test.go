@@ -20,7 +20,7 @@ type keyHistory struct {
 func (h *keyHistory) newKey() jws.Multikey { return testkit.Key().Public().Multikey() }
 
 // update applies a change one minute after the last, and records it if it succeeds.
-func (h *keyHistory) update(c Change) error {
+func (h *keyHistory) update(c KeyChange) error {
 	r := new(registry.Record)
 	now := time.Unix(1795000000+60*int64(len(h.operations)), 0)
 	if n := len(h.operations); n > 0 {
@@ -43,9 +43,9 @@ func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
 	t.Parallel()
 	h := &keyHistory{t: t}
 	first := h.newKey()
-	err := h.update(Change{Add: []Key{{Key: first}}})
+	err := h.update(KeyChange{Add: []Key{{Key: first}}})
 	for i := 0; i < 100 && err == nil; i++ {
-		err = h.update(Change{Replace: []Key{{Key: h.newKey()}}})
+		err = h.update(KeyChange{Replace: []Key{{Key: h.newKey()}}})
 	}
 
 	ring := registry.KeyringOf(h.operations)
@@ -60,7 +60,7 @@ func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
 	}
 
 	// Invalid changes, keyed by a substring of the expected error.
-	for wantError, flags := range map[string]Change{
+	for wantError, flags := range map[string]KeyChange{
 		"no longer in use":   {Replace: []Key{{Key: first}}},
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},
 		"nothing to replace": {Replace: []Key{{Key: ring[100].Key}}},
@@ -77,7 +77,7 @@ func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
 
 	// A long-retired key can still be declared stolen, either for all its signatures or from a given time.
 	since := ring[1].From.Add(time.Second)
-	err = h.update(Change{Stolen: []StolenKey{{ID: "sign-1"}, {"sign-2", since.Unix()}}})
+	err = h.update(KeyChange{Stolen: []StolenKey{{ID: "sign-1"}, {"sign-2", since.Unix()}}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,7 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 --accreditation-key, that makes the responses look like those in production.`,
 		Example:     `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
 			countsInRange := f.n >= 1 && conns >= 1 && accept <= f.n

@@ -28,7 +28,7 @@ readiness without --id, until the status is 200. It prints the milliseconds sinc
 started, or since --since.`,
 		Example:     `  dcann bench first --id did:dcann:xz:b… --since "$(date +%s%N)"`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			target, err := parseHost(a, a.Registry)
 			if err != nil {

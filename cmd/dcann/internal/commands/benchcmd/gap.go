@@ -79,7 +79,7 @@ Cause the fault yourself while it runs: for example, kill the leader, and leave 
 --read. An interrupt ends the run early and prints the report.`,
 		Example:     `  dcann bench gap --node $N1,$N2,$N3 --read $N2,$N3 --ids ids.txt --duration 10s & sleep 3; kill -9 $LEADER; wait`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			badRate := g.readRate <= 0 || g.writeRate < 0
 			if g.writers < 1 || g.duration <= 0 || badRate {

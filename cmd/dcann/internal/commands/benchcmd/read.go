@@ -33,7 +33,7 @@ func newResolveCommand(a *program.Session) *cobra.Command {
 		Short:       "benchmark single lookups",
 		Example:     `  dcann bench resolve --ids ids.txt --dist zipf --duration 10s --conns 64`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.measure(c.Context(), a, func(t host, ids passports, pick *picker) sender {
 				request := t.get(wire.PathIdentifiers + string(ids.at(0)))
@@ -54,7 +54,7 @@ func newBatchCommand(a *program.Session) *cobra.Command {
 		Short:       "benchmark batch lookups",
 		Example:     `  dcann bench batch --ids ids.txt --size 1000 --conns 8`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if size < 1 {
 				return errtag.Usagef("--size %d: expected at least 1", size)

@@ -24,7 +24,7 @@ func newSpreadCommand(a *program.Session) *cobra.Command {
 queue of operations. The results are totals for all nodes.`,
 		Example:     `  dcann bench spread --node http://127.0.0.1:7401,http://127.0.0.1:7402,http://127.0.0.1:7403`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			if _, err := f.target(a); err != nil {
 				return err

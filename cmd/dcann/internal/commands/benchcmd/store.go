@@ -49,7 +49,7 @@ func newStoreCommand(a *program.Session) *cobra.Command {
 rewrites the whole state, as a node eventually does, and reports how long that takes.`,
 		Example:     `  dcann bench store --data ./d --compact`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) error {
 			log := slog.New(slog.NewTextHandler(a.Stderr, nil))
 			r, err := measureData(c.Context(), data, compact, log)

@@ -97,7 +97,7 @@ polls every node with bounded reads of a passport that has an accepted strand th
 endpoint disappears or reappears.`,
 		Example:     `  dcann --registry $N1 bench visible --node $N1,$N2,$N3 --ids ids.txt --accreditation-key d/accreditation.pem`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if count < 1 || v.patience <= 0 {
 				return errtag.Usagef("--count must be at least 1, and --patience above 0")

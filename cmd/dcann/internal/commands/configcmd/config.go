@@ -45,7 +45,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
   dcann config check --show /etc/dcann/node.yaml
   dcann config check --server gate /etc/dcann/gate.yaml`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	c.Flags().StringArrayVar(&flagged, "config", nil, "a configuration `file` to check, passed as to its server")
 	c.Flags().StringVar(&name, "server", "", strings.Join(names, ", ")+" (default: detected from the settings)")

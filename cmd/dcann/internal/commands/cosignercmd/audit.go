@@ -19,7 +19,7 @@ import (
 
 // AuditorKind describes the server that "dcann audit" runs.
 var AuditorKind = settings.Kind{Name: "auditor", CommandName: "audit", DefaultAddress: "127.0.0.1:7420", FewConnections: true, IdentifyingSettings: []string{"key", "url"},
-	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(auditorRole) }}
+	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.HTTPServerRole { return new(auditorRole) }}
 
 func NewAuditCommand(s *program.Session) *cobra.Command {
 	return serving.MakeServerCommand(AuditorKind, s, &cobra.Command{
@@ -47,7 +47,7 @@ key. It audits every country, and continues with the others if one misbehaves.`,
 		Example: `  dcann audit --trust trust.txt --data ./a --once http://127.0.0.1:7400
   dcann audit --trust trust.txt --data ./a --key auditor.pem --name example.org/auditor https://registry.example`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
 }
 

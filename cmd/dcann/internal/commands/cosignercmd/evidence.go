@@ -30,7 +30,7 @@ A "clock" claim is weaker than the others. It relies on the named witnesses' clo
 submit an old checkpoint to a witness that has not seen a newer one.`,
 		Example:     `  dcann evidence --trust trust.txt fork.evidence`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			trust, err := readTrust(s, proof.ParseLogs)
 			if err != nil {

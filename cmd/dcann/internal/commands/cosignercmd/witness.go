@@ -20,7 +20,7 @@ import (
 
 // WitnessKind describes the server that "dcann witness" runs.
 var WitnessKind = settings.Kind{Name: "witness", DefaultAddress: "127.0.0.1:7410", FewConnections: true, IdentifyingSettings: []string{"key"},
-	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.Role { return new(witnessRole) }}
+	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.HTTPServerRole { return new(witnessRole) }}
 
 type witnessRole struct{ cosigning }
 
@@ -61,7 +61,7 @@ restore an older copy of --data: start over with a new key instead.`,
 		Example: `  dcann key new --out witness.pem
   dcann witness key --key witness.pem --name example.org/witness
   dcann witness --trust trust.txt --data ./w --key witness.pem --name example.org/witness`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
 	c.AddCommand(newKeyCommand(s))
 	return c
@@ -76,7 +76,7 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 Never use one key for both roles: its witness cosignatures could be passed off as audits.`,
 		Example:     `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	c.Flags().StringVar(&p.key, "key", "", "the key file")

@@ -50,7 +50,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Short:       "print the public key of a key file or a wallet key",
 		Example:     `  dcann key show alice.pem`,
 		Args:        cli.ExactArgs("KEY"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(_ *cobra.Command, args []string) error { return runShow(s, args[0]) },
 	}
 }
@@ -73,7 +73,7 @@ func newListCommand(s *program.Session) *cobra.Command {
 		Short:       "list the keys in your wallet directory",
 		Example:     `  dcann key list`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }

@@ -36,7 +36,7 @@ never overwrites an existing file.`,
   dcann key new --alg ES256 --name phone
   dcann key new --seal --out safe.pem`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return runNew(opts) },
 	}
 

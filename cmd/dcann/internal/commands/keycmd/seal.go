@@ -37,7 +37,7 @@ DCANN_PASSPHRASE, or prompt for it in a terminal.`,
 		Example: `  dcann key seal alice.pem
   dcann key seal --passphrase-file old.txt --new-passphrase-file new.txt sign.pem`,
 		Args:        cli.MinimumArgs("KEY"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE: func(_ *cobra.Command, args []string) error {
 			opts.keys = hostfs.ExpandWildcards(args)
 			return runSeal(opts)
@@ -71,7 +71,7 @@ func newUnsealCommand(s *program.Session) *cobra.Command {
 		Long:        `Decrypts each key file in place, restoring the original file with mode 0600.`,
 		Example:     `  dcann key unseal alice.pem`,
 		Args:        cli.MinimumArgs("KEY"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE:        func(_ *cobra.Command, args []string) error { return runUnseal(s, hostfs.ExpandWildcards(args)) },
 	}
 }

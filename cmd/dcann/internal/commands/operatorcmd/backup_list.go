@@ -37,7 +37,7 @@ future. Like dcann restore, it fails if two timelines overlap.`,
 		Example: `  dcann backup list --config /etc/dcann/node.yaml
   dcann backup list /var/backups/dcann`,
 		Args:        cli.OptionalArg("DIR"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	addAnyConfig(c)
@@ -81,7 +81,7 @@ func runBackupList(ctx context.Context, a *program.Session, o backupListOptions,
 	}
 	in := backups.Input{Env: backupflags.NewBackupEnv(a, where)}
 	defer in.Close()
-	catalog, err := in.List(ctx, where.Dir)
+	catalog, err := in.ListBackups(ctx, where.Dir)
 	if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func runBackupList(ctx context.Context, a *program.Session, o backupListOptions,
 
 	files := []backups.ListEntry{}
 	rows := [][]string{{"KIND", "TIME", "FILE", "TIMELINE", "NOTE"}}
-	for _, f := range catalog.List() {
+	for _, f := range catalog.EntriesForDisplay() {
 		if o.timeline != "" && f.Timeline != o.timeline {
 			continue
 		}

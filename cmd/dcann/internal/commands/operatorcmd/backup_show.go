@@ -31,7 +31,7 @@ exit code is 1 if the backup is truncated or modified.`,
 		Example: `  dcann backup show xa-2026-07-01.backup
   dcann backup show --identity backup-key.txt xa.backup.age`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			settings, err := settingsToRead(a, c, args)
 			if err != nil {
@@ -45,7 +45,7 @@ exit code is 1 if the backup is truncated or modified.`,
 			defer in.Close()
 
 			if err := showBackup(c.Context(), a, bufio.NewReader(in), in.Size, ofGate, ofConnector); err != nil {
-				return fmt.Errorf("%s: %w", args[0], in.Cause(err))
+				return fmt.Errorf("%s: %w", args[0], in.UnderlyingReadError(err))
 			}
 			return nil
 		},

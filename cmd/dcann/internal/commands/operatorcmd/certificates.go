@@ -34,7 +34,7 @@ every node has loaded its new files, and you can take the next step.`,
 		Example: `  dcann cluster certificates --config D/n1/node.yaml
   dcann cluster certificates --dir D`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	node.add(c)

@@ -46,7 +46,7 @@ If a wrong clock has left registry time in the future, the check also lists the 
   dcann cluster check --config D/n1/node.yaml --without n2 --retry 2m
   dcann cluster check --config D/n1/node.yaml --without n3,n4`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	c.Flags().BoolVar(&full, "full", false, "also read every row of every node, and verify the stored signatures")

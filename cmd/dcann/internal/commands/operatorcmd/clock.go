@@ -32,7 +32,7 @@ The command affects only the selected node. It cannot confirm a clock that diffe
 by more than 5 s.`,
 		Example:     `  dcann cluster confirm-clock --config D/n1/node.yaml`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {

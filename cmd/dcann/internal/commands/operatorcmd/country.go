@@ -67,7 +67,7 @@ zone. The command works offline.`,
       --node n1 --node n2 --node n3 \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return i.run(s) },
 	}
 

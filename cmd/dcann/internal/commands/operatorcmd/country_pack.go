@@ -26,7 +26,7 @@ owned by its unit's user. Unpacking overwrites the Caddy and Prometheus settings
 		Example: `  dcann country pack --dir D
   ssh root@n1.fr.example tar -x -C / < D/n1.tar`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 	dir := c.Flags().String("dir", "", "directory created by dcann country init")
 	c.RunE = func(*cobra.Command, []string) error { return packCountry(s, nodeKind, *dir) }

@@ -33,7 +33,7 @@ As a safeguard, the command checks backup-dir, if it is set. It refuses to run i
 contains any registry's backups, or cannot be listed.`,
 		Example:     `  dcann cluster found --config D/n1/node.yaml --retry 2m`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {

@@ -74,7 +74,7 @@ func newClusterInitCommand(a *program.Session) *cobra.Command {
       --tls-cert cert.pem --tls-key key.pem --zone https://zone.example --zone-root 1.root.json
   dcann cluster init --dir D --add n4=127.0.0.1:7504,127.0.0.1:7404`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	i.flags(c.Flags())

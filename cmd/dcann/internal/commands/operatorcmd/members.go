@@ -47,7 +47,7 @@ leader needs, such as the checkpoint key. The node gets no vote until then.`,
   dcann cluster join --config D/n1/node.yaml n4=127.0.0.1:7504
   dcann cluster join --config D/n1/node.yaml --replica r1=127.0.0.1:7505`,
 		Args:        cli.ExactArgs("NAME=HOST:PORT"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	node.add(c)
@@ -113,7 +113,7 @@ You do not need to remove a node for a short outage. Remove a voter that will no
 it counts towards the quorum until you do. The command asks before it removes a healthy voter.`,
 		Example:     `  dcann cluster remove --config D/n1/node.yaml n3`,
 		Args:        cli.ExactArgs("NAME"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 
 	return atNode(a, c, func(ctx context.Context, op *admin, args []string) error {
@@ -160,7 +160,7 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 	if len(voters) < 2 || !slices.ContainsFunc(voters, works) { // the node refuses to remove the last voter
 		return nil
 	}
-	return cli.ConfirmLoss(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",
+	return cli.ConfirmDestructiveAction(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",
 		name, text.CountWithNoun(len(voters)-1, "voter", "voters"))
 }
 
@@ -175,7 +175,7 @@ gracefully does it automatically.`,
 		Example: `  dcann cluster transfer --config D/n1/node.yaml
   dcann cluster transfer --config D/n1/node.yaml --to n2`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&to, "to", "", "name of the new leader (default: the healthiest member)")

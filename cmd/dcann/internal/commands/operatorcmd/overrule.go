@@ -33,11 +33,11 @@ a test restore, give the word "backups" as WITNESS, on each voter that says so. 
 leader.`,
 		Example:     `  dcann cluster overrule --config D/n1/node.yaml xb`,
 		Args:        cli.ExactArgs("WITNESS"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 
 	return atNode(a, c, func(ctx context.Context, op *admin, args []string) error {
-		if err := cli.ConfirmLoss(ctx, a, "if any node's files were rolled back, the next checkpoint forks the log, "+
+		if err := cli.ConfirmDestructiveAction(ctx, a, "if any node's files were rolled back, the next checkpoint forks the log, "+
 			"and clients reject it permanently"); err != nil {
 			return err
 		}

@@ -134,7 +134,7 @@ nodes: whoever has it decides which organisations are trusted.`,
   dcann policy new --country fr --key accreditation.pem --out fr.jwt
   dcann serve --data /var/lib/dcann --policy fr.jwt`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()
@@ -183,7 +183,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
   dcann policy next --key new.pem --accreditation new.pem --withdraw accreditation.pem --out fr-3.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock fr-2.jwt`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()

@@ -24,7 +24,7 @@ which the file alone cannot show. Only the registry can decide whether it may fo
 policy.`,
 		Example:     `  dcann policy show fr.jwt`,
 		Args:        cli.ExactArgs("FILE"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(_ *cobra.Command, args []string) error {
 			text, err := program.ReadStatementFile(args[0])
 			if err != nil {

@@ -31,7 +31,7 @@ resolvers would then reject the whole country. The error says what to request fr
   dcann policy submit --config D/n1/node.yaml xa-2.jwt
   dcann policy submit --admin unix:/var/lib/dcann/admin.sock xa-2.jwt`,
 		Args:        cli.ExactArgs("POLICY"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			text, err := program.ReadStatementFile(args[0])
 			if err != nil {
@@ -79,7 +79,7 @@ func confirmPolicy(ctx context.Context, op *admin, text []byte) error {
 	if losses == nil {
 		return nil
 	}
-	return cli.ConfirmLoss(ctx, op.app, "%s", strings.Join(losses, "; "))
+	return cli.ConfirmDestructiveAction(ctx, op.app, "%s", strings.Join(losses, "; "))
 }
 
 // keyLosses describes each accreditation key that the next policy drops, or promotes from restricted to unrestricted.

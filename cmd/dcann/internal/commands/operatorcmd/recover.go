@@ -60,7 +60,7 @@ do. Also copy their witnesses, zone and zone-root settings.`,
   dcann serve --config D/n2/node.yaml
   dcann cluster join --config D/n2/node.yaml n1=127.0.0.1:7501`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 
 	c.Flags().StringVar(&o.config, "config", "", "the node's configuration file (as for dcann serve --config)")
@@ -85,7 +85,7 @@ func runRecover(ctx context.Context, a *program.Session, o recoverOptions) error
 				return err
 			}
 		}
-		return cli.ConfirmLoss(ctx, a, "node %s becomes the only member. Writes that only the other nodes have are lost, "+
+		return cli.ConfirmDestructiveAction(ctx, a, "node %s becomes the only member. Writes that only the other nodes have are lost, "+
 			"and the log gets a new name, which all clients must learn", config.Name)
 	}
 

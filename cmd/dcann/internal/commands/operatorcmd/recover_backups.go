@@ -30,7 +30,7 @@ func compareWithBackups(ctx context.Context, a *program.Session, where settings.
 
 	in := backups.Input{Env: backupflags.NewBackupEnv(a, where)}
 	defer in.Close()
-	catalog, err := in.List(ctx, where.Dir)
+	catalog, err := in.ListBackups(ctx, where.Dir)
 	if err != nil {
 		return fmt.Errorf("nothing was changed, because the backups may have writes that this node lacks: %w. "+
 			"Remove the cause. Only if the backups are gone, add --ignore-backups", err)

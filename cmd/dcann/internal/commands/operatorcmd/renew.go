@@ -39,7 +39,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		Long:  clusterRenewLong,
 		Example: `  dcann cluster renew --dir D --days 365 n1
   dcann cluster renew --dir D --add-authority`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "directory created by dcann cluster init")

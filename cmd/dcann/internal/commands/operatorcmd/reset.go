@@ -41,7 +41,7 @@ old-data-TIME.`,
   dcann serve --config D/n1/node.yaml &
   dcann cluster reset --config D/n1/node.yaml --purge`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&from.file, "config", "", "the node's configuration file (as for dcann serve --config)")

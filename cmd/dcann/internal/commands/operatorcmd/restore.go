@@ -69,7 +69,7 @@ To add a node to a running cluster, you need no backup: joining copies all data.
   dcann restore --config D/n1/node.yaml xa-2026-07-01.backup
   dcann restore --rehearse scratch --identity backup-key.txt --trust trust.txt copies
   dcann restore --config backups.yaml --identity key.txt --trust trust.txt --rehearse scratch --unattended`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	o.AddTo(c)
@@ -188,12 +188,12 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 	unpacking := a.NewProgress("restore")
 	replaying := a.NewProgress("change files")
 	r := restore.Restore{RestoreSelector: &o.RestoreSelector, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
-		Progress: replaying.Count}
+		Progress: replaying.SetItemsDone}
 	r.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoringState, archive.Header) error) (archive.Header, error) {
 		defer unpacking.End()
 		defer replaying.End()
 		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.SetBytes, Prepare: prepare})
-		return h, program.ClassifyConfigError(in.Cause(err))
+		return h, program.ClassifyConfigError(in.UnderlyingReadError(err))
 	}
 
 	done, err := r.Run(ctx)

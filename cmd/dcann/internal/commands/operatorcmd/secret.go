@@ -34,7 +34,7 @@ nodes share those files, so all copies must be identical. The CA key and the acc
 neither needed nor printed.`,
 		Example:     `  dcann cluster secret --dir country/D | kubectl -n dcann-country apply -f -`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return runSecret(a, dir) },
 	}
 

@@ -67,7 +67,7 @@ file's mode and owner are preserved. If any file would become invalid, no file i
   dcann cluster update-config --config D/n1/node.yaml D/*/node.yaml
   dcann cluster update-config --node n1=10.0.0.1:7500,n2=10.0.0.2:7500,n4=10.0.0.4:7500 D/*/node.yaml`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE:        func(c *cobra.Command, paths []string) error { return u.run(a, c, paths) },
 	}
 

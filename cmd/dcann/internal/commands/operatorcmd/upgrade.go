@@ -38,7 +38,7 @@ names them, and exits with 1. It changes nothing while a member is unreachable. 
 call the cluster version "level".`,
 		Example:     `  dcann cluster upgrade --config D/n1/node.yaml`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	return atNode(a, c, func(ctx context.Context, op *admin, _ []string) error {

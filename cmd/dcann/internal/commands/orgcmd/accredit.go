@@ -54,7 +54,7 @@ func (x *examiner) open(s *program.Session) error {
 func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
 	progress := x.session.NewProgress(organisationsRead)
 	defer progress.End()
-	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.Count(count, 0) })
+	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.SetItemsDone(count, 0) })
 }
 
 // check looks for look-alikes of each entry, checks its domain, and stores the results in the entry.
@@ -110,7 +110,7 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
   dcann org queue -o csv > queue.csv
   dcann org accredit --unsigned decisions.json queue.csv`,
 		Args:        cli.MinimumArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE: func(c *cobra.Command, args []string) error {
 			return runAccredit(c.Context(), opts, hostfs.ExpandWildcards(args))
 		},

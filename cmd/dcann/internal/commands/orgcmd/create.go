@@ -38,7 +38,7 @@ organisation.`,
   dcann org create --rotation shop.pem --name Shop --role company --domain shop.example \
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()

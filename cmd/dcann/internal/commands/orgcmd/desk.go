@@ -36,7 +36,7 @@ To rotate the token, delete that file and restart the command.`,
   dcann sign --key accreditation.pem --out signed.json decisions.json
   dcann submit signed.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 		RunE:        func(c *cobra.Command, _ []string) error { return runDesk(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())

@@ -26,7 +26,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 		Long:        "Shows an organisation's record. With --trust on the command line, it is verified against the log.",
 		Example:     `  dcann org show did:dcann:xz:b…`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runShow(c.Context(), s, args[0]) },
 	}
 }
@@ -62,7 +62,7 @@ get the next. For pending applications, use dcann org queue.`,
 		Example: `  dcann org list --role provider --status active
   dcann org list --name vault -o json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	f := c.Flags()
@@ -146,7 +146,7 @@ func fetchPages(ctx context.Context, s *program.Session, c *client.Client, q wir
 		}
 		found.Organisations = append(found.Organisations, page.Organisations...)
 		found.Next = page.Next
-		progress.Count(len(found.Organisations), 0)
+		progress.SetItemsDone(len(found.Organisations), 0)
 	}
 	return found, nil
 }

@@ -22,7 +22,7 @@ func NewOrgCommand(s *program.Session) *cobra.Command {
 		Long: `Deactivates an organisation, so that it no longer resolves. A stronger rotation key can undo this
 for 72 hours, with dcann passport recover. After that, the deactivation is permanent.`,
 		Example:     `  dcann org deactivate --key vault.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, false, wallet.Deactivate)
 	group := cli.NewGroupCommand("org", "register, look up and accredit companies and providers",
 		`An organisation registers itself with dcann org create. It is pending until the registry operator

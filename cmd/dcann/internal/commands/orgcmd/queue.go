@@ -38,7 +38,7 @@ A domain that does not respond within --wait is listed as unchecked.`,
 		Example: `  dcann org queue
   dcann org queue --wait 5m -o csv > queue.csv`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runQueue(c.Context(), s, opts) },
 	}
 	opts.add(c.Flags())
@@ -96,7 +96,7 @@ nothing, so you can run it from a timer. The exit code is 1 if a domain responds
 identifier, or else 3 if one is unreachable. To suspend an organisation, use dcann org status.`,
 		Example:     `  dcann org recheck -o csv > unconfirmed.csv`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return runRecheck(c.Context(), s, x) },
 	}
 	x.add(c.Flags())

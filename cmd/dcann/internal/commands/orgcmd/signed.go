@@ -31,7 +31,7 @@ node in a large country.`,
 		Example: `  dcann org signed-by accreditation.pem
   dcann org signed-by z6Mk… -o json`,
 		Args:        cli.ExactArgs("KEY"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runSignedBy(c.Context(), s, args[0]) },
 	}
 }
@@ -62,7 +62,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 	search := statusSearch{key: key, names: map[registry.OpID]string{}, latest: map[registry.ID]*signedStatus{}}
 	progress := s.NewProgress("entries of the log")
 	err = reg.Events(ctx, client.Follow{}, func(e wire.Event) error {
-		progress.Count(int(e.Position), 0)
+		progress.SetItemsDone(int(e.Position), 0)
 		return search.add(e)
 	})
 	progress.End()

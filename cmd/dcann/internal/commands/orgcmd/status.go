@@ -94,7 +94,7 @@ record's current name, LEI, jurisdiction, roles, domain and uses.
 			return errtag.Usagef("dcann org status needs --accreditation-key and --status, since it changes a status. "+
 				"To see the status, run: dcann org show %s", args[0])
 		},
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.organisation = args[0]
 			return runStatus(c.Context(), opts)
@@ -168,7 +168,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 			return wallet.Letter{}, err
 		}
 		o.status = string(registry.OrgSuspended)
-		o.reason = decline.Reason(history.Lineage().Seq, o.reason)
+		o.reason = decline.FormatReason(history.Lineage().Seq, o.reason)
 	}
 	if o.status == string(registry.OrgActive) && accreditation.HasChangedLegalIdentity(history) {
 		asked, err := accreditation.FetchApplication(ctx, at.Client, id)
@@ -197,7 +197,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	}
 
 	if !declines && o.warnOfLoss(epoch) { // an applicant has nothing to lose
-		if err := o.prompt.ConfirmLoss(ctx); err != nil {
+		if err := o.prompt.ConfirmDestructiveChange(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
 		// The registry may have accepted another status during the prompt. The new status must not be dated before that one.

@@ -39,7 +39,7 @@ statement is sent to the passport's registry, with proof of the provider's recor
 		Example: `  dcann strand accept --key vault.pem --id purchases --path s/8f3c did:dcann:xz:b…
   dcann strand accept --key vault.pem --strand WyJ… --path s/8f3c did:dcann:xz:b…
   dcann strand accept --key vault.pem --path-column folder customers.csv -o csv --out accepted.csv`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}, true)
 }
 
@@ -53,7 +53,7 @@ For several passports or a list, the command asks first.
 ` + acceptListHelp,
 		Example: `  dcann strand withdraw --key vault.pem --id purchases did:dcann:xz:b…
   dcann strand withdraw --key vault.pem --id purchases closed-accounts.txt`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, false)
 }
 

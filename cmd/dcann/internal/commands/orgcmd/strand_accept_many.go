@@ -116,7 +116,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	}
 
 	if !opts.accepted && !opts.namesOne() {
-		if err := cli.ConfirmLoss(ctx, session, "after this, the strands of all listed passports no longer lead to your vault"); err != nil {
+		if err := cli.ConfirmDestructiveAction(ctx, session, "after this, the strands of all listed passports no longer lead to your vault"); err != nil {
 			return err
 		}
 	}

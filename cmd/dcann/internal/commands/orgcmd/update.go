@@ -56,7 +56,7 @@ A gate does this automatically.`,
   dcann org update --unsigned change.json --name "Vault Two" --domain two.example did:dcann:xz:b…
   dcann org update --key vault.pem --replace next.pem did:dcann:xz:b…
   dcann org update --key vault.pem --stolen sign-1=2030-01-31T12:00:00Z --sign-key next.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	f := c.Flags()
 	f.StringSliceVar(&opts.rotation, "rotation", nil, "new "+signing.RotationKeysFlagHelp)
@@ -177,7 +177,7 @@ func warnIfFirstEndpointIsNoGate(s *program.Session, r *registry.Record) {
 }
 
 // keyChange parses the signing key flags, and reads the key files that they name.
-func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
+func (o *updateOptions) keyChange() (change signkeys.KeyChange, err error) {
 	change.Remove = o.remove
 	change.Retire = o.retire
 	for _, arg := range o.stolen {

@@ -36,7 +36,7 @@ dcann strand add.`,
   dcann passport create --rotation z6Mk…,daily.pem --key daily.pem
   id=$(dcann passport create --rotation alice.pem)`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Commits},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 		RunE:        func(c *cobra.Command, _ []string) error { return runCreate(c.Context(), opts) },
 	}
 	f := c.Flags()

@@ -37,7 +37,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		return errtag.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
 	}
 	if slices.ContainsFunc(f.Decisions, accreditation.Decision.EndsGrants) {
-		err = opts.prompt.ConfirmLoss(ctx)
+		err = opts.prompt.ConfirmDestructiveChange(ctx)
 	} else {
 		err = opts.prompt.ConfirmIfInteractive(ctx)
 	}

@@ -47,7 +47,7 @@ A retired key can no longer sign, but its existing signatures stay valid. Removi
 everything that it signed.`,
 		Example: `  dcann passport update --key alice.pem --grant-key phone.pem did:dcann:xz:b…
   dcann passport update --key alice.pem --retire grant-1 --grant-key grant-2=new.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	opts.keys.addFlags(c.Flags())
 	c.Flags().StringSliceVar(&opts.remove, "remove", nil, "IDs of listed keys to remove")
@@ -69,7 +69,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 
 type rotateOptions struct {
 	change signing.Change
-	choice recordcmd.KeyChoice
+	choice recordcmd.KeysToKeepFlags
 	keys   listedKeys
 }
 
@@ -92,7 +92,7 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 		Example: `  dcann passport rotate --key safe.pem --rotation newsafe.pem,daily.pem did:dcann:xz:b…
   dcann passport rotate --key safe.pem --rotation safe.pem,new.pem --remove grant-1,auth-1 \
       --grant-key grant-2=new-grant.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	opts.choice.AddFlags(c.Flags())
 	opts.keys.addFlags(c.Flags())

@@ -24,7 +24,7 @@ works offline, so no registry learns that they belong together. KEYS shows the r
 wallet directory. A star marks the passport from dcann wallet init.`,
 		Example:     `  dcann passport list`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(*cobra.Command, []string) error { return runList(s) },
 	}
 }

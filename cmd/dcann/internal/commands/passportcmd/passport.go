@@ -34,7 +34,7 @@ this for 72 hours. After that, it is permanent, and the passport can be erased.
 Vaults reject a deactivated passport, so you would lose access to any files and receipts that remain
 there. If you have any, use dcann passport close instead, which exports and deletes them first.`,
 		Example:     `  dcann passport deactivate --key alice.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, true, wallet.Deactivate)
 }
 
@@ -46,6 +46,6 @@ func newEraseCommand(s *program.Session) *cobra.Command {
 ago. This cannot be undone. The registry keeps only the identifier, the times of the first and last
 operations, their number, and the last one's ID.`,
 		Example:     `  dcann passport erase --key alice.pem did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}, true, wallet.Erase)
 }

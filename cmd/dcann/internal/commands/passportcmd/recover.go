@@ -24,7 +24,7 @@ import (
 type recoverOptions struct {
 	change signing.Change
 	undo   string
-	choice recordcmd.KeyChoice
+	choice recordcmd.KeysToKeepFlags
 	keys   listedKeys
 }
 
@@ -51,7 +51,7 @@ invalidates what they signed. --keep-keys keeps all others, as after your own mi
 		Example: `  dcann passport history did:dcann:xz:b…    find the first operation that was not yours
   dcann passport recover --key safe.pem --undo b… --rotation safe.pem,new.pem --remove grant-1,auth-1 did:dcann:xz:b…
   dcann passport recover --key safe.pem --undo b… --keep-keys did:dcann:xz:b…    your own mistake`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.undo, "undo", "", "the first operation to undo (see dcann passport history)")

@@ -69,7 +69,7 @@ strands; dcann resolve shows only the public view. For a deactivated or erased p
 what remains. With --trust on the command line, the record is verified against the log.`,
 		Example: `  dcann passport show did:dcann:xz:b…
   dcann passport show --key alice.pem -o json did:dcann:xz:b…`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}, runShow)
 }
 

@@ -77,7 +77,7 @@ The operator's approval then gets the same time.`,
   dcann sign --key safe.pem --send-in 30m --out signed.txt change.json
   dcann submit signed.txt`,
 		Args:        cli.ExactArgs("UNSIGNED"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.file = args[0]
 			return runSign(c.Context(), opts)

@@ -43,7 +43,7 @@ It verifies every signature locally, and the chain back to the first operation, 
 identifier. With --trust on the command line, the log must also prove that no operation is missing.`,
 		Example:     fmt.Sprintf("  dcann %s history did:dcann:xz:b…\n  dcann %s history -o json did:dcann:xz:b…", parentCommand, parentCommand),
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE: func(c *cobra.Command, args []string) error {
 			opts.args = args
 			return runHistory(c.Context(), opts)

@@ -16,24 +16,24 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// KeyChoice holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no default:
+// KeysToKeepFlags holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no default:
 // a thief signs with the owner's own keys, so the command cannot tell a theft from a mistake.
-type KeyChoice struct {
+type KeysToKeepFlags struct {
 	Rotation, Remove []string
 	Keep             bool
 }
 
 // AddFlags adds --rotation, --remove and --keep-keys.
-func (c *KeyChoice) AddFlags(f *pflag.FlagSet) {
+func (c *KeysToKeepFlags) AddFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.Rotation, "rotation", nil, "new "+signing.RotationKeysFlagHelp)
 	f.StringSliceVar(&c.Remove, "remove", nil, "IDs of listed keys to remove")
 	f.BoolVar(&c.Keep, "keep-keys", false, "keep all keys that --rotation and --remove do not drop, because nobody else has them")
 }
 
-func (c *KeyChoice) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
+func (c *KeysToKeepFlags) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
 // EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
-func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, additions ...signing.KeyAddition) error {
+func (c *KeysToKeepFlags) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, additions ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().ResolveRotationKeys(c.Rotation)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (c *KeyChoice) EditKeys(s *program.Session, history *registry.Replay, r *re
 // EditRecoveryDraft calls EditKeys on a draft that undoes operations. The draft may restore a key that signed one of those
 // operations. The user must then choose whether to keep the restored key, and whether to keep the record's listed keys.
 // EditRecoveryDraft fails if the flags do not state that choice.
-func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
+func (c *KeysToKeepFlags) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
 	additions ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
 	listed := slices.Clone(d.Record.Keys)
@@ -69,7 +69,7 @@ func (c *KeyChoice) EditRecoveryDraft(s *program.Session, history *registry.Repl
 // RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. The rotation keys in
 // undoneSigners may be compromised, because they signed the undone changes. A key in suspectKeys causes the error only if r still
 // allows that key to sign.
-func (c *KeyChoice) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
+func (c *KeysToKeepFlags) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
 	suspectKeys []registry.Key) error {
 	if c.Keep {
 		PrintRemainingKeys(s, suspectKeys, r)

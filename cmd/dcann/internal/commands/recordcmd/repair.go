@@ -23,7 +23,7 @@ import (
 // NewRepairCommand returns the command "dcann passport repair" or "dcann org repair". parentCommand is "passport" or "org".
 func NewRepairCommand(s *program.Session, parentCommand string) *cobra.Command {
 	change := signing.NewChange(s)
-	var choice KeyChoice
+	var choice KeysToKeepFlags
 	c := &cobra.Command{
 		Use:   "repair --key FILE DID",
 		Short: "resubmit changes that the registry lost in a restore",
@@ -39,7 +39,7 @@ the keys as with dcann passport recover.
 If the lost change replaced your only key, run the command with the old key, then with the new one.
 The exit code is 1 while resolvers would still reject the record, or a replaced first key is valid.`,
 		Example:     fmt.Sprintf("  dcann %s repair --key safe.pem did:dcann:xz:b…", parentCommand),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Loses},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Loses},
 	}
 	s.Zone.AddTo(c.Flags())
 	choice.AddFlags(c.Flags())
@@ -58,7 +58,7 @@ const maxRepairSteps = 3
 var errNothingToUndo = errtag.Usagef("this repair undoes no change, so it takes neither --rotation nor --remove: " +
 	"repair first, and then change the keys")
 
-func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) error {
+func runRepair(ctx context.Context, change *signing.Change, choice KeysToKeepFlags) error {
 	s := change.Session
 	id, err := program.ParseID(change.Record)
 	if err != nil {
@@ -93,7 +93,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeyChoice) er
 		if err := signAgain(ctx, change, choice, id, t); err != nil {
 			return err
 		}
-		choice = KeyChoice{Keep: choice.Keep} // --rotation and --remove apply only to the first step
+		choice = KeysToKeepFlags{Keep: choice.Keep} // --rotation and --remove apply only to the first step
 		t, err = w.Prove(ctx, c, id)
 	}
 	if err != nil {
@@ -135,7 +135,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 }
 
 // signAgain sends the next operation of a repair.
-func signAgain(ctx context.Context, change *signing.Change, choice KeyChoice, id registry.ID, t wallet.Proved) error {
+func signAgain(ctx context.Context, change *signing.Change, choice KeysToKeepFlags, id registry.ID, t wallet.Proved) error {
 	s := change.Session
 	key, err := change.Key()
 	if err != nil {

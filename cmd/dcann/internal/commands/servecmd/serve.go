@@ -53,7 +53,7 @@ dropped, and their number is logged.`,
   DCANN_DATA=/var/lib/dcann dcann serve --config /etc/dcann.yaml
   dcann serve --config cluster/n1/node.yaml`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves, cli.SIGHUPReloadAnnotation: "true"},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves, cli.SIGHUPReloadAnnotation: "true"},
 	}
 	s := NodeKind.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
@@ -87,7 +87,7 @@ func (r *nodeRole) Check(s *settings.Settings) (err error) {
 	s.ReadyFile = r.flags.ReadyFile
 	s.Delay = c.ShutdownDelay
 	s.Service = httpservice.Config{Data: c.Data, HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, Grace: c.ShutdownGrace}
-	s.Unit = settings.Unit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Addresses: []string{c.NodeListen}}
+	s.Unit = settings.SystemdUnit{Description: "DCANN registry, node " + c.Name, Waits: true, Founds: true, Addresses: []string{c.NodeListen}}
 	if socket, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
 		s.Unit.Writes = []string{filepath.Dir(socket)}
 	}

@@ -43,7 +43,7 @@ path.`,
   dcann health https://n1.fr.example,https://n2.fr.example,https://n3.fr.example
   dcann health --retry 60s https://vault.example/dcann/readyz`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, args []string) error { return runHealth(c.Context(), s, args) },
 	}
 }

@@ -36,7 +36,7 @@ file. A later trust file rejects the proof once a checkpoint key or witness key 
   dcann prove --trust trust.txt did:dcann:xz:b… > bundle.json
   dcann prove --version bciq… did:dcann:xz:b… | dcann verify -`,
 		Args:        cli.ExactArgs("DID"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	c.Flags().StringVar(&opts.version, "version", "", "prove the record as of this operation")
 	c.RunE = func(c *cobra.Command, args []string) error {

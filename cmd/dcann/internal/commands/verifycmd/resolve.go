@@ -104,7 +104,7 @@ more.`,
   dcann resolve - < identifiers.txt
   dcann resolve customers.csv -o csv --out resolved.csv`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.CSVOutputAnnotation: "yes", cli.SideEffectAnnotation: cli.Reads},
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		for _, arg := range args {
@@ -164,7 +164,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	case err == nil:
 		defer p.Resolver.Close()
 		if one {
-			return p.Show(ctx, args[0], opts.document)
+			return p.PrintRecord(ctx, args[0], opts.document)
 		}
 		return resolveMany(ctx, s, args, opts.Flags, p.NewListResolver(opts.keepGoing), true)
 	case !errors.Is(err, cli.ErrNoTrustFile):

@@ -57,7 +57,7 @@ fails if a restored node has not started its new log.`,
   dcann trust --from D/trust.txt --registry https://n1.fr.example > next-trust.txt
   dcann trust --key checkpoint-key.pem --origin registry.example/fr`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.from, "from", "", "keep the witnesses and the quorum of this trust `file`")

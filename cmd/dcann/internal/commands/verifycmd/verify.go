@@ -58,7 +58,7 @@ missing.`,
   dcann verify --trust trust.txt alice.json alice.grant
   dcann verify --trust last-year.trust.txt --at seal last-year.json`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	c.Flags().StringVar(&opts.at, "at", "now", "the time at which the bundle must be fresh: now, or seal for its own time")
 	cli.RestrictFlagValues(c, "at", "now", "seal")
@@ -258,7 +258,7 @@ func readArgument(s *program.Session, arg string) ([]byte, error) {
 }
 
 func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
-	if plain, err := input.JSON(text); err == nil { // on error, let the parsers below report the problem
+	if plain, err := input.NormaliseJSON(text); err == nil { // on error, let the parsers below report the problem
 		text = plain
 	}
 	b, notBundle := proof.ParsePages(text)

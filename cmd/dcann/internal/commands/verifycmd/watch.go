@@ -61,7 +61,7 @@ from this registry. If it is, discard everything and restart with --after start.
   dcann watch --after 1795000000000.1200 -o json
   dcann watch did:dcann:xz:b…`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 	f := c.Flags()
 	f.StringVar(&opts.after, "after", wire.CursorStart, "resume after this cursor; start is the beginning of the log")

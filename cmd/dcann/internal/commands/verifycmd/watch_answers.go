@@ -190,9 +190,9 @@ func printEvent(s *program.Session, e watch.Event) error {
 
 // readList reads the identifiers to watch, and warns about rows without an identifier. An empty cell does not count as malformed,
 // because a customer export leaves the cell empty for each customer without a passport.
-func (opts *watchOptions) readList() (watch.List, error) {
+func (opts *watchOptions) readList() (watch.IDList, error) {
 	s := opts.session
-	list := watch.List{Version: watch.FingerprintFiles(opts.namedLists())}
+	list := watch.IDList{Version: watch.FingerprintFiles(opts.namedLists())}
 	l, err := lists.Open(s, opts.args, opts.Flags)
 	if err != nil {
 		return list, err

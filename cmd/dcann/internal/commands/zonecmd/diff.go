@@ -15,7 +15,7 @@ import (
 // showProposal prints how the proposal in the given file differs from the base zone, and who must still sign. The first proposal
 // has a nil base.
 func showProposal(s *program.Session, p *board.Proposal, base *federation.Zone, path string) error {
-	changes := append(p.Changes(base), p.Warnings(base)...)
+	changes := append(p.DescribeChanges(base), p.Warnings(base)...)
 	missing := p.MissingSignatures(base)
 
 	lines := slices.Concat(changes, missing)

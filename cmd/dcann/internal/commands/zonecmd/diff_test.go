@@ -27,9 +27,9 @@ func TestProposalDiffShowsEveryField(t *testing.T) {
 	}
 
 	for name, field := range fields {
-		before := p.Changes(nil)
+		before := p.DescribeChanges(nil)
 		changeValue(t, field)
-		if slices.Equal(p.Changes(nil), before) {
+		if slices.Equal(p.DescribeChanges(nil), before) {
 			t.Errorf("the diff does not show a change of %s", name)
 		}
 	}

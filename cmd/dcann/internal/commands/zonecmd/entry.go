@@ -50,7 +50,7 @@ The command fails if a restored node has not started its new log.`,
   dcann zone entry --cluster D --endpoint https://registry.example \
       --add-checkpoint-key next-key.pem > fr.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 		RunE:        func(c *cobra.Command, _ []string) error { return options.run(c.Context(), s, read) },
 	}
 

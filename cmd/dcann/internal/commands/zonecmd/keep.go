@@ -21,9 +21,9 @@ import (
 
 // KeeperKind describes the server that "dcann zone keep" runs.
 var KeeperKind = settings.Kind{Name: "keeper", Title: "DCANN, keeper of the root zone", CommandName: "zone keep", FewConnections: true,
-	IdentifyingSettings: []string{"dir"}, HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, New: func() settings.Role { return new(keeperRole) }}
+	IdentifyingSettings: []string{"dir"}, HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, New: func() settings.HTTPServerRole { return new(keeperRole) }}
 
-// keeperRole implements settings.Role for "dcann zone keep".
+// keeperRole implements settings.HTTPServerRole for "dcann zone keep".
 type keeperRole struct {
 	dir, keyName string
 	once         bool
@@ -50,7 +50,7 @@ zone's registries for a newer zone, and adopts it if it verifies; --once skips t
 stores a copy under --data, ideally on another disk, and never signs anything older than that copy.`,
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Serves},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
 
 	unit := c.Flags().Bool("systemd-unit", false, "print a systemd unit for this command, and exit")
@@ -93,7 +93,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 		return err
 	}
 
-	return serving.PrintSystemdUnit(s, settings.Unit{Name: "dcann-zone", Description: KeeperKind.Title,
+	return serving.PrintSystemdUnit(s, settings.SystemdUnit{Name: "dcann-zone", Description: KeeperKind.Title,
 		Arguments: settings.QuoteSystemdArgs("zone", "keep", "--dir", dir, "--data", data, "--key", key.File, "--http="+address),
 		HostRequirements: settings.HostRequirements{Data: data, Writes: []string{dir}, Reads: []string{key.File},
 			Addresses: []string{address}},

@@ -82,7 +82,7 @@ proposal can already include countries: see dcann zone propose --help. With thre
 		Example: `  dcann zone init --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk… --threshold 2 \
     --online-key z6Mk… --out first.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 		RunE:        func(*cobra.Command, []string) error { return change.propose(nil) },
 	}
 	change.add(c.Flags())
@@ -112,7 +112,7 @@ few seconds if it is running. Admit an auditor first, and raise --need-auditors 
   dcann zone propose --dir zone --out p.json --status fr=suspended --decision 2027/9 --reason "its log forked"
   dcann zone propose --dir zone --out p.json --member ben=z6Mk…      Ben has lost his key`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	f := c.Flags()

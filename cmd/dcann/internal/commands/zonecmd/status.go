@@ -95,7 +95,7 @@ The exit code is 1 if a registry's response is invalid, 3 if one is missing or s
 0.`,
 		Example:     `  dcann zone status --zone https://zone.example --zone-root 1.root.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	s.Zone.AddTo(c.Flags())
@@ -171,7 +171,7 @@ func newVerifyCommand(s *program.Session) *cobra.Command {
 for countries. It queries no registry and keeps no state, so it cannot detect a rollback.`,
 		Example:     `  dcann zone verify --zone /srv/zone --zone-root 1.root.json`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	flags.AddTo(c.Flags())
@@ -215,7 +215,7 @@ The zone's other logs are listed in lines that start with #dcann-former-log. The
 only for the earlier history of moved passports.`,
 		Example:     `  dcann zone trust --zone https://zone.example --zone-root 1.root.json fr > trust.txt`,
 		Args:        cli.ExactArgs("COUNTRY"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Reads},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Reads},
 	}
 
 	s.Zone.AddTo(c.Flags())

@@ -44,7 +44,7 @@ func newKeyCommand(s *program.Session) *cobra.Command {
 should generate and keep their keys on an offline machine.`,
 		Example:     `  dcann zone key --out anna.pem`,
 		Args:        cli.ExactArgs(),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
@@ -82,7 +82,7 @@ records the last version that you signed. Only a zone's first proposal needs nei
 		Example: `  dcann zone sign --dir /stick/zone --zone-root 1.root.json /stick/proposal.json
   dcann zone sign --dir /stick/zone --zone-root 1.root.json --key anna.pem /stick/proposal.json`,
 		Args:        cli.ExactArgs("PROPOSAL"),
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "a copy of the currently published zone")
@@ -177,7 +177,7 @@ members signed separate copies, pass all of them. If the proposal changes the on
 new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		Example:     `  dcann zone publish --dir /srv/zone --key online.pem proposal.json`,
 		Args:        cobra.ArbitraryArgs,
-		Annotations: map[string]string{cli.EffectAnnotation: cli.Adds},
+		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")

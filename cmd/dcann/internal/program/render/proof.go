@@ -88,7 +88,7 @@ func (v *ProofSummary) addSubject(s *proof.Subject) {
 
 	v.AddProvedClaim("the log has %s about this subject, whose status is %d",
 		text.CountWithNoun(int(s.Opening.Count), "entry", "entries"), s.Opening.Status)
-	switch merkle.Type(s.Opening.Status) {
+	switch merkle.LeafType(s.Opening.Status) {
 	case merkle.TypeAccepted:
 		v.AddProvedClaim("if the subject is a strand, its provider has accepted it")
 	case merkle.TypeWithdrawn:
