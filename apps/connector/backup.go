@@ -44,7 +44,7 @@ type BackupInfo struct {
 }
 
 // WriteBackup writes a consistent snapshot of the store to w. Connectors can keep using the store during the backup.
-func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company registry.ID) error {
+func WriteBackup(ctx context.Context, w io.Writer, store storage.Rows, company registry.ID) error {
 	header, err := json.Marshal(BackupInfo{Company: company, Time: time.Now().UTC().Truncate(time.Second)})
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func WriteBackup(ctx context.Context, w io.Writer, rows storage.Rows, company re
 
 	out := frames.NewWriter(w, backupMagic)
 	out.WriteFrame(frameHeader, "", header)
-	err = rows.Snapshot(ctx, func(r storage.Reader) error {
+	err = store.Snapshot(ctx, func(r storage.Reader) error {
 		format, err := r.Get(keyFormat)
 		if err != nil {
 			return err

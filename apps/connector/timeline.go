@@ -29,11 +29,11 @@ type timelineRow struct {
 
 // LoadOrCreateTimeline returns the timeline of an open connector's store, and creates one if there is none. If the timeline
 // exists, nothing is written, so the call works on a full disk or a read-only database.
-func LoadOrCreateTimeline(ctx context.Context, rows storage.Rows) (lastbackup.Timeline, error) {
+func LoadOrCreateTimeline(ctx context.Context, store storage.Rows) (lastbackup.Timeline, error) {
 	var row timelineRow
-	err := rows.View(ctx, row.read)
+	err := store.View(ctx, row.read)
 	if errors.Is(err, storage.ErrNotFound) {
-		err = rows.Update(ctx, func(t storage.Tx) error {
+		err = store.Update(ctx, func(t storage.Tx) error {
 			if err := t.Lock(keyFormat); err != nil {
 				return err
 			}
@@ -53,24 +53,24 @@ func LoadOrCreateTimeline(ctx context.Context, rows storage.Rows) (lastbackup.Ti
 	return lastbackup.NewTimeline(row.ID), nil
 }
 
-// SetLastBackupTime stores t as the time of the last backup, unless a later time is already stored. It returns the store's timeline
-// and the time of its last backup.
-func SetLastBackupTime(ctx context.Context, rows storage.Rows, t time.Time) (lastbackup.Timeline, time.Time, error) {
-	timeline, err := LoadOrCreateTimeline(ctx, rows)
+// SetLastBackupTime stores backupTime as the time of the last backup, unless a later time is already stored. It returns the
+// store's timeline and the time of its last backup.
+func SetLastBackupTime(ctx context.Context, store storage.Rows, backupTime time.Time) (lastbackup.Timeline, time.Time, error) {
+	timeline, err := LoadOrCreateTimeline(ctx, store)
 	if err != nil {
 		return timeline, time.Time{}, err
 	}
 
 	var row timelineRow
-	if err := rows.View(ctx, row.read); err != nil || !row.note(t) {
+	if err := store.View(ctx, row.read); err != nil || !row.note(backupTime) {
 		return timeline, row.lastBackup(), err
 	}
 
-	err = rows.Update(ctx, func(tx storage.Tx) error {
+	err = store.Update(ctx, func(tx storage.Tx) error {
 		if err := tx.Lock(keyFormat); err != nil {
 			return err
 		}
-		if err := row.read(tx); err != nil || !row.note(t) {
+		if err := row.read(tx); err != nil || !row.note(backupTime) {
 			return err
 		}
 		return storage.PutJSON(tx, keyTimeline, row)

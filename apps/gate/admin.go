@@ -71,11 +71,11 @@ func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID,
 	return p, nil
 }
 
-// RemoveFolder deletes the folder at path, as if its holder had deleted it. The folder's grants are revoked, unless the holder
+// RemoveFolder deletes the folder at folderPath, as if its holder had deleted it. The folder's grants are revoked, unless the holder
 // has moved to another vault. If the folder has live grants and the gate cannot get a proof of the passport, RemoveFolder changes
 // nothing and fails with grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
-func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
-	return g.folders.RemoveAt(ctx, path)
+func (g *Gate) RemoveFolder(ctx context.Context, folderPath string) error {
+	return g.folders.RemoveAt(ctx, folderPath)
 }
 
 // UnassignFolder undoes AssignFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
@@ -83,12 +83,12 @@ func (g *Gate) RemoveFolder(ctx context.Context, path string) error {
 //
 // UnassignFolder also works if the folder's assignment was lost in a restore. It works too on a folder that an erasure skipped
 // because the folder's owner was uncertain.
-func (g *Gate) UnassignFolder(ctx context.Context, path string) error {
+func (g *Gate) UnassignFolder(ctx context.Context, folderPath string) error {
 	if g.config.Upstream == nil {
 		return grant.Errorf(vault.Invalid, "only an upstream can keep the files of a removed folder, and this gate stores them itself: "+
 			"remove the folder with its files, which its holder can undelete for four days")
 	}
-	return g.folders.UnassignByPath(ctx, path)
+	return g.folders.UnassignByPath(ctx, folderPath)
 }
 
 // SetCustomerBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can

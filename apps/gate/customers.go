@@ -72,13 +72,13 @@ func (cs *Customers) CancelInvitation(ctx context.Context, invitationID string) 
 //
 // To find the customers who have closed their passports or moved away, it queries the registries, for at most 100 customers a
 // second. Traffic counts from other gates are up to a minute old.
-func (cs *Customers) ForEachCustomer(ctx context.Context, after registry.ID, fn func(Customer) error) error {
+func (cs *Customers) ForEachCustomer(ctx context.Context, afterPassport registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err
 	}
 
 	departures := accounts.CustomerDepartureChecker{Store: cs.store, Lookups: cs.parties, Now: cs.now}
-	return departures.CheckEachCustomer(ctx, after, func(id registry.ID, unchecked bool) error {
+	return departures.CheckEachCustomer(ctx, afterPassport, func(id registry.ID, unchecked bool) error {
 		c, err := cs.read(ctx, id)
 		if errors.Is(err, vault.NotFound) {
 			return nil

@@ -35,8 +35,9 @@ const (
 // Call Gate.PromoteRestoredStore once the restored gate replaces the original.
 //
 // If Restore fails, gates refuse to start on the store, and Restore can be run again.
-func Restore(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs storage.Blobs, o RestoreOptions) (RestoreResult, error) {
-	return backup.Restore(ctx, backupFile, to, blobs, o)
+func Restore(ctx context.Context, backupFile io.Reader, emptyStore storage.Rows, blobs storage.Blobs,
+	o RestoreOptions) (RestoreResult, error) {
+	return backup.Restore(ctx, backupFile, emptyStore, blobs, o)
 }
 
 // MigrateFromBackup is like Restore, but moves a single gate to other stores. The gate must have been read-only since before the
@@ -47,12 +48,13 @@ func Restore(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs s
 //
 // MigrateFromBackup rejects a backup that was made while the gate was writable, that refers to another journal, or that is older
 // than the gate's last write.
-func MigrateFromBackup(ctx context.Context, backupFile io.Reader, to storage.Rows, blobs storage.Blobs, journalPath string) (RestoreResult, error) {
-	return backup.Migrate(ctx, backupFile, to, blobs, journalPath)
+func MigrateFromBackup(ctx context.Context, backupFile io.Reader, emptyStore storage.Rows, blobs storage.Blobs,
+	journalPath string) (RestoreResult, error) {
+	return backup.Migrate(ctx, backupFile, emptyStore, blobs, journalPath)
 }
 
 // ReadBackupProviderID reads a backup's header, and returns the provider whose gate made the backup.
-func ReadBackupProviderID(r io.Reader) (registry.ID, error) {
-	h, err := backup.ReadHeader(frames.NewReader(r))
+func ReadBackupProviderID(backupFile io.Reader) (registry.ID, error) {
+	h, err := backup.ReadHeader(frames.NewReader(backupFile))
 	return h.Provider, err
 }

@@ -42,21 +42,21 @@ const RankedQuestionName = "value"
 // RangeBounds holds the lower bounds of one question's ranges, in ascending order. The last range has no upper bound.
 type RangeBounds []int64
 
-// RangeIndex returns the index of the range that contains n, or -1 if n is below the first range.
-func (e RangeBounds) RangeIndex(n int64) int {
-	i, found := slices.BinarySearch(e, n)
+// RangeIndex returns the index of the range that contains value, or -1 if value is below the first range.
+func (e RangeBounds) RangeIndex(value int64) int {
+	i, found := slices.BinarySearch(e, value)
 	if found {
 		return i
 	}
 	return i - 1
 }
 
-// FormatRanges describes the span from the range at index first to the range at index last, such as "18 to under 40".
-func (e RangeBounds) FormatRanges(first, last int) string {
-	if last == len(e)-1 {
-		return fmt.Sprintf("%d or more", e[first])
+// FormatRanges describes the span from the range at firstIndex to the range at lastIndex, such as "18 to under 40".
+func (e RangeBounds) FormatRanges(firstIndex, lastIndex int) string {
+	if lastIndex == len(e)-1 {
+		return fmt.Sprintf("%d or more", e[firstIndex])
 	}
-	return fmt.Sprintf("%d to under %d", e[first], e[last+1])
+	return fmt.Sprintf("%d to under %d", e[firstIndex], e[lastIndex+1])
 }
 
 // Questions defines a coalition's survey: its questions, their ranges, and how often a table is published.
@@ -72,19 +72,19 @@ type Questions struct {
 }
 
 // ParseQuestions parses and validates a questions file. The error's kind is TooLarge or Invalid.
-func ParseQuestions(text []byte) (*Questions, error) {
-	if len(text) > MaxQuestionsSize {
+func ParseQuestions(questionsJSON []byte) (*Questions, error) {
+	if len(questionsJSON) > MaxQuestionsSize {
 		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestionsSize)
 	}
-	if err := formatversion.CheckJSON("the file of questions", text, 1); err != nil {
+	if err := formatversion.CheckJSON("the file of questions", questionsJSON, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
 
 	q := &Questions{}
-	if err := jws.DecodeJSON(text, q); err != nil {
+	if err := jws.DecodeJSON(questionsJSON, q); err != nil {
 		return nil, invalid("%v", err)
 	}
-	q.Digest = registry.DigestOf(sha256.Sum256(text))
+	q.Digest = registry.DigestOf(sha256.Sum256(questionsJSON))
 
 	if err := q.check(); err != nil {
 		return nil, err

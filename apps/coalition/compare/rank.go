@@ -61,13 +61,13 @@ type PercentileRank struct {
 
 // PercentileRank returns a member's rank, or nil if the group is smaller than MinGroupSize. The argument is the index of the
 // range that the member chose for RankedQuestionName.
-func (d Distribution) PercentileRank(value int) *PercentileRank {
+func (d Distribution) PercentileRank(rangeIndex int) *PercentileRank {
 	if d.Size < MinGroupSize {
 		return nil
 	}
 
-	low, lowError := d.share(value)
-	high, highError := d.share(value + 1)
+	low, lowError := d.share(rangeIndex)
+	high, highError := d.share(rangeIndex + 1)
 	percent := func(p float64) int { return int(min(max(p, 0), 100)) }
 	r := &PercentileRank{Percent: percent(math.Floor((low+high)/2 + 0.5))}
 	r.Low = min(percent(math.Floor(low-lowError)), r.Percent)

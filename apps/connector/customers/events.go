@@ -92,19 +92,19 @@ func (t *tx) dropEvent(application string, passport registry.ID, id string) {
 	t.Delete(aboutKey(application, passport) + id)
 }
 
-// Events returns an application's events, oldest first, up to the limit. The afterID argument is an event ID, or "" to start at
+// Events returns an application's events, oldest first, up to the limit. The afterEventID argument is an event ID, or "" to start at
 // the oldest stored event.
-func (s *Store) Events(ctx context.Context, application, afterID string, limit int) (listed []Event, _ error) {
-	if afterID != "" && !idPattern.MatchString(afterID) {
+func (s *Store) Events(ctx context.Context, application, afterEventID string, limit int) (listed []Event, _ error) {
+	if afterEventID != "" && !idPattern.MatchString(afterEventID) {
 		return nil, ErrBadCursor
 	}
 
 	err := s.db.view(ctx, func(t *tx) {
-		for _, r := range scan[Event](t, events+application+"/", afterID, limit) {
+		for _, r := range scan[Event](t, events+application+"/", afterEventID, limit) {
 			listed = append(listed, r.Value)
 		}
 		var removed string
-		if afterID != "" && t.Get(pruned+application, &removed) && afterID < removed {
+		if afterEventID != "" && t.Get(pruned+application, &removed) && afterEventID < removed {
 			t.RecordError(ErrCursorExpired)
 		}
 	})

@@ -161,11 +161,11 @@ const page, all = 500, 1 << 30
 // round trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
-// DeleteRowsBefore deletes up to 32 rows whose keys have the prefix and sort before prefix+firstKept. It returns their keys. The
-// "login" and "api" packages use it to expire their own rows.
-func DeleteRowsBefore(tx storage.Tx, prefix, firstKept string) (deletedKeys []string, _ error) {
-	err := tx.Scan(prefix, "", func(key string, _ []byte) bool {
-		if key >= prefix+firstKept {
+// DeleteRowsBefore deletes up to 32 rows whose keys start with keyPrefix and sort before keyPrefix+firstSuffixToKeep. It returns their
+// keys. The "login" and "api" packages use it to expire their own rows.
+func DeleteRowsBefore(tx storage.Tx, keyPrefix, firstSuffixToKeep string) (deletedKeys []string, _ error) {
+	err := tx.Scan(keyPrefix, "", func(key string, _ []byte) bool {
+		if key >= keyPrefix+firstSuffixToKeep {
 			return false
 		}
 		deletedKeys = append(deletedKeys, key)

@@ -212,10 +212,10 @@ func (s FeedStore) EventStreamCursors(ctx context.Context) (map[registry.Country
 
 // FollowEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
 // stream.
-func (s FeedStore) FollowEventStream(ctx context.Context, country registry.Country, after wire.Cursor) error {
+func (s FeedStore) FollowEventStream(ctx context.Context, country registry.Country, cursor wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(eventStreams + string(country)) {
-			t.Put(eventStreams+string(country), after)
+			t.Put(eventStreams+string(country), cursor)
 			t.woke = true
 		}
 	})

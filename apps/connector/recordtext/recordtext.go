@@ -45,8 +45,8 @@ func NewNDJSONWriter(w io.Writer) func(*company.RecordFile) error {
 
 // NewCSVWriter returns a function that writes the records of a file as CSV. Its first call also writes the header, preceded by a byte
 // order mark if withBOM is set. Only the members that the shape defines become columns.
-func NewCSVWriter(w io.Writer, sh shape.Shape, withBOM bool) func(*company.RecordFile) error {
-	columns := columnsOf(sh)
+func NewCSVWriter(w io.Writer, recordShape shape.Shape, withBOM bool) func(*company.RecordFile) error {
+	columns := columnsOf(recordShape)
 	out := table.NewWriter(w, ",", columns, []string{"dcann_source", "dcann_signature", "dcann_signer", "dcann_reason"})
 	out.Escape = escapeControls
 

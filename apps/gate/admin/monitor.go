@@ -67,9 +67,9 @@ func NewMonitor(metrics prometheus.Registerer, writableDirs ...string) *Monitor 
 }
 
 // ObserveRequest records a finished request in the metrics. It is the callback for gate.Config.OnResponse.
-func (m *Monitor) ObserveRequest(route string, status int, reason grant.Reason, took time.Duration) {
-	m.requests.WithLabelValues(route, strconv.Itoa(status), string(reason)).Inc()
-	m.seconds.WithLabelValues(route).Observe(took.Seconds())
+func (m *Monitor) ObserveRequest(route string, httpStatus int, reason grant.Reason, duration time.Duration) {
+	m.requests.WithLabelValues(route, strconv.Itoa(httpStatus), string(reason)).Inc()
+	m.seconds.WithLabelValues(route).Observe(duration.Seconds())
 }
 
 // Run polls the gate's readiness until ctx ends.

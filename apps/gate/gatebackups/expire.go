@@ -13,22 +13,22 @@ import (
 // A file in the current timeline expires if it meets two conditions. No restore needs the file, and the file is older than all of
 // that timeline's backups in the current series. Any other timeline expires as a whole, once it has no backups left and all its
 // change files predate the provider's oldest backup.
-func ExpiredChangeFiles(changeFiles []changeFile, keptBackups []backups.Backup, newest backups.Backup) []changeFile {
-	owner := backups.SeriesOwner(newest.Series)
-	oldestOfSeries := newest.Time
-	oldestOfOwner := newest.Time
-	inUse := map[string]bool{newest.Timeline: true}
+func ExpiredChangeFiles(changeFiles []changeFile, keptBackups []backups.Backup, newestBackup backups.Backup) []changeFile {
+	owner := backups.SeriesOwner(newestBackup.Series)
+	oldestOfSeries := newestBackup.Time
+	oldestOfOwner := newestBackup.Time
+	inUse := map[string]bool{newestBackup.Timeline: true}
 	for _, b := range slices.Backward(keptBackups) {
 		if backups.SeriesOwner(b.Series) != owner {
 			continue
 		}
 		inUse[b.Timeline] = true
-		if b.Time.After(newest.Time) {
+		if b.Time.After(newestBackup.Time) {
 			continue
 		}
 
 		oldestOfOwner = b.Time
-		if b.Series == newest.Series && b.Timeline == newest.Timeline {
+		if b.Series == newestBackup.Series && b.Timeline == newestBackup.Timeline {
 			oldestOfSeries = b.Time
 		}
 	}
@@ -41,7 +41,7 @@ func ExpiredChangeFiles(changeFiles []changeFile, keptBackups []backups.Backup, 
 	}
 
 	old := backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return !inUse[p.Timeline] })
-	own := backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return p.Timeline == newest.Timeline })
+	own := backups.FilterJournalChangeFiles(changeFiles, func(p changeFile) bool { return p.Timeline == newestBackup.Timeline })
 	for _, ofJournal := range byJournal(own) {
 		old = append(old, unneededChangeFiles(ofJournal, oldestOfSeries)...)
 	}

@@ -25,9 +25,9 @@ func (w *World) SnapshotRegistry() *rogue.Registry {
 }
 
 // RestoreRegistry rolls the registry back to a snapshot from SnapshotRegistry, and starts a new timeline.
-func (w *World) RestoreRegistry(backup *rogue.Registry) {
+func (w *World) RestoreRegistry(snapshot *rogue.Registry) {
 	w.settle()
-	w.publish(func() { w.registry = w.registry.RestoreFromBackup(backup) })
+	w.publish(func() { w.registry = w.registry.RestoreFromBackup(snapshot) })
 }
 
 // PublishChangesWithKey is like Update, but signs with the given rotation key instead of the first one.

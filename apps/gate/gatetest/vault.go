@@ -143,16 +143,17 @@ func (p Passport) ReplaceStrand(removed, added registry.Digest) {
 }
 
 // DraftGrant returns an unsigned grant to read purchases for 90 days.
-func (w *World) DraftGrant(v *Vault, grantee Organisation, paths ...string) grant.Content {
+func (w *World) DraftGrant(v *Vault, grantee Organisation, folderPaths ...string) grant.Content {
 	now := w.Now().Unix()
-	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: grantee.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400, Paths: paths,
+	return grant.Content{Aud: v.ID, Grantee: grant.Grantee{ID: grantee.ID, Epoch: 1}, Nonce: "n", Iat: now, Exp: now + 90*86400,
+		Paths:      folderPaths,
 		Permission: grant.Permission{Actions: []grant.Action{grant.Read}, Class: []string{Purchases}, Purpose: Purpose}}
 }
 
 // GiveGrant signs a grant, and deposits it at v.
-func (p Passport) GiveGrant(v *Vault, c grant.Content) *grant.Grant {
+func (p Passport) GiveGrant(v *Vault, draft grant.Content) *grant.Grant {
 	p.w.T.Helper()
-	g, err := c.Sign(p.Grant)
+	g, err := draft.Sign(p.Grant)
 	p.w.check(err)
 	_, err = p.SessionAt(v).Deposit(p.w.T.Context(), g)
 	p.w.check(err)

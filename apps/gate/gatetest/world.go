@@ -198,8 +198,8 @@ func (w *World) SetLookupFault(recordID registry.ID, fault http.HandlerFunc) {
 }
 
 // LaggingNodeFault returns a fault for SetLookupFault that imitates a node that has fallen behind: it keeps serving the state from the
-// time of this call. If catchesUp is set, linearizable reads get the newest state.
-func (w *World) LaggingNodeFault(catchesUp bool) http.HandlerFunc {
+// time of this call. If servesFreshReads is set, linearizable reads get the newest state.
+func (w *World) LaggingNodeFault(servesFreshReads bool) http.HandlerFunc {
 	newest := func() http.Handler {
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -208,7 +208,7 @@ func (w *World) LaggingNodeFault(catchesUp bool) http.HandlerFunc {
 
 	old := newest()
 	return func(to http.ResponseWriter, r *http.Request) {
-		if catchesUp && r.FormValue(wire.ParamConsistency) == string(wire.Linearizable) {
+		if servesFreshReads && r.FormValue(wire.ParamConsistency) == string(wire.Linearizable) {
 			newest().ServeHTTP(to, r)
 			return
 		}
@@ -227,10 +227,10 @@ func RespondNotFoundWithoutProof(w http.ResponseWriter, _ *http.Request) {
 }
 
 // LookupCount returns how many requests the registry has received for a record.
-func (w *World) LookupCount(id registry.ID) int {
+func (w *World) LookupCount(recordID registry.ID) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.lookups[id]
+	return w.lookups[recordID]
 }
 
 // Record is a record in the registry. Edit it, and call Update.

@@ -26,23 +26,23 @@ func (c CustomerRow) HasLeftVault() bool { return len(c.Away) > 0 && c.Away[len(
 
 // SetCustomerAway records that a customer left (if away is true) or came back at the given time. It does nothing if that state is
 // already recorded.
-func SetCustomerAway(t *rows.Txn, holder registry.ID, away bool, at time.Time) {
+func SetCustomerAway(t *rows.Txn, holder registry.ID, away bool, changedAt time.Time) {
 	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
 	case c.HasLeftVault() == away:
 		return
 	case away: // begin an absence, and drop the oldest if the list is full
-		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{at.Unix(), 0})
+		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{changedAt.Unix(), 0})
 	default: // end the last absence, but not before its start
-		c.Away[last][1] = max(at.Unix(), c.Away[last][0])
+		c.Away[last][1] = max(changedAt.Unix(), c.Away[last][0])
 	}
 	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
 // MarkAwayIfNoFolders records that a customer has left, if their last folder is gone.
-func MarkAwayIfNoFolders(t *rows.Txn, holder registry.ID, at time.Time) {
+func MarkAwayIfNoFolders(t *rows.Txn, holder registry.ID, leftAt time.Time) {
 	if t.Account(holder).Live.Places == 0 {
-		SetCustomerAway(t, holder, true, at)
+		SetCustomerAway(t, holder, true, leftAt)
 	}
 }
 
@@ -68,9 +68,10 @@ type CustomerDepartureChecker struct {
 // CheckEachCustomer visits the customers in passport order, starting after the given passport. It updates each customer's
 // absences, and calls fn. If a passport cannot be verified, the absences stay unchanged, and fn is called with lookupFailed set.
 // CheckEachCustomer stops at the first error, and holds one page of customers in memory at a time.
-func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, after registry.ID, fn func(customer registry.ID, lookupFailed bool) error) error {
+func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, afterPassport registry.ID,
+	fn func(customer registry.ID, lookupFailed bool) error) error {
 	for {
-		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(after), rows.PageSize)
+		page, err := rows.ReadPage[rows.Account](ctx, d.Store, rows.PrefixAccount, string(afterPassport), rows.PageSize)
 		if err != nil {
 			return err
 		}
@@ -81,11 +82,11 @@ func (d *CustomerDepartureChecker) CheckEachCustomer(ctx context.Context, after 
 		}
 
 		for i, e := range page {
-			after = registry.ID(e.Key)
+			afterPassport = registry.ID(e.Key)
 			if !e.Value.Customer {
 				continue
 			}
-			if err := fn(after, lookupFailed[i]); err != nil {
+			if err := fn(afterPassport, lookupFailed[i]); err != nil {
 				return err
 			}
 		}

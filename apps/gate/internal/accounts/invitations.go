@@ -189,12 +189,12 @@ type Invitations struct {
 	Required bool // new customers need an invitation (gate.Config.Invitations)
 }
 
-// RedeemedBy returns the passport that has redeemed the invitation with this id.
-func (is *Invitations) RedeemedBy(ctx context.Context, id string) (registry.ID, error) {
+// RedeemedBy returns the passport that has redeemed an invitation.
+func (is *Invitations) RedeemedBy(ctx context.Context, invitationID string) (registry.ID, error) {
 	var row InvitationRow
 	err := is.Store.View(ctx, func(t *rows.Txn) error {
 		var hash string
-		if !t.Get(rows.PrefixInvitationID+id, &hash) || !t.Get(rows.PrefixInvitationInfo+hash, &row) {
+		if !t.Get(rows.PrefixInvitationID+invitationID, &hash) || !t.Get(rows.PrefixInvitationInfo+hash, &row) {
 			return errNoInvitation
 		}
 		if row.By == "" {
@@ -268,21 +268,20 @@ var ErrCustomerRemoved = grant.Errorf(vault.InvitationNeeded,
 var ErrInvalidInvitationCode = grant.Errorf(vault.InvitationNeeded,
 	"the invitation is mistyped, used or expired: ask the provider for a new one")
 
-// AdmitCustomer checks that a passport may create a folder. The argument "a" is the passport's account. For a new or removed
-// customer, AdmitCustomer redeems the invitation code and applies the invitation's profile. If the gate does not require
-// invitations, an invalid code is ignored.
-func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.Account, code string) error {
-	if a.Blocked {
+// AdmitCustomer checks that a passport may create a folder. For a new or removed customer, it redeems the invitation code and
+// applies the invitation's profile. If the gate does not require invitations, an invalid code is ignored.
+func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, account rows.Account, invitationCode string) error {
+	if account.Blocked {
 		return rows.ErrCustomerBlocked
 	}
-	if a.Customer && !a.Removed {
+	if account.Customer && !account.Removed {
 		return nil
 	}
 
 	var until int64
-	hash := hashOfCode(code)
+	hash := hashOfCode(invitationCode)
 	now := is.Now()
-	if code != "" {
+	if invitationCode != "" {
 		t.Lock(rows.PrefixInvitation + hash)
 		t.Get(rows.PrefixInvitation+hash, &until)
 	}
@@ -291,9 +290,9 @@ func (is *Invitations) AdmitCustomer(t *rows.Txn, passport registry.ID, a rows.A
 	case now.Unix() < until: // the code is valid
 	case !is.Required:
 		return nil
-	case code == "" && a.Removed:
+	case invitationCode == "" && account.Removed:
 		return ErrCustomerRemoved
-	case code == "":
+	case invitationCode == "":
 		return grant.Errorf(vault.InvitationNeeded, "this vault takes new customers by invitation: ask its provider for one")
 	default:
 		return ErrInvalidInvitationCode

@@ -92,11 +92,11 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	return row.toAPI(hash, now)
 }
 
-// FindByCode returns the invitation with this code, if it was already issued. It fails if that invitation does not match r.
-func (is *Invitations) FindByCode(t *rows.Txn, code string, r InvitationRequest) (_ Invitation, found bool, _ error) {
+// FindByCode returns the invitation with this code, if it was already issued. It fails if that invitation does not match expected.
+func (is *Invitations) FindByCode(t *rows.Txn, code string, expected InvitationRequest) (_ Invitation, found bool, _ error) {
 	hash := hashOfCode(code)
 	row, found := readInvitation(t, hash)
-	if found && !r.matches(row) {
+	if found && !expected.matches(row) {
 		return Invitation{}, true, grant.Errorf(vault.Conflict, "another invitation has this secret: generate one for each")
 	}
 	return row.toAPI(hash, is.Now()), found, nil

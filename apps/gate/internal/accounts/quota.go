@@ -85,12 +85,12 @@ type Quota struct {
 	now    time.Time
 }
 
-// QuotaOf returns a customer's quota: the defaults in l, overridden by the customer's profile.
-func QuotaOf(t *rows.Txn, l Limits, holder registry.ID, now time.Time) Quota {
+// QuotaOf returns a customer's quota: defaultLimits, overridden by the customer's profile.
+func QuotaOf(t *rows.Txn, defaultLimits Limits, holder registry.ID, now time.Time) Quota {
 	profile := ReadCustomer(t, holder).Profile
-	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
-	l.Files = cmp.Or(profile.QuotaFiles, l.Files)
-	return Quota{l, holder, now}
+	defaultLimits.Bytes = cmp.Or(profile.QuotaBytes, defaultLimits.Bytes)
+	defaultLimits.Files = cmp.Or(profile.QuotaFiles, defaultLimits.Files)
+	return Quota{defaultLimits, holder, now}
 }
 
 // CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit.

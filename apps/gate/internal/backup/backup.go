@@ -51,7 +51,7 @@ type Header struct {
 
 // Write writes a backup: a snapshot of the rows and, if h.Files is set, the blobs that those rows refer to. It creates a
 // temporary file in the first writable directory of tempDirs, where "" means the system's default.
-func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDirs []string) error {
+func Write(ctx context.Context, w io.Writer, damageTracker *damage.Tracker, h Header, tempDirs []string) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
@@ -67,11 +67,11 @@ func Write(ctx context.Context, w io.Writer, d *damage.Tracker, h Header, tempDi
 
 	out := frames.NewWriter(w, backupMagic)
 	out.WriteFrame(frameHeader, "", header)
-	if err := backUpRows(ctx, d.Store, out, names, h.Files); err != nil {
+	if err := backUpRows(ctx, damageTracker.Store, out, names, h.Files); err != nil {
 		return err
 	}
 	if h.Files {
-		if err := backUpBlobs(ctx, d, out, names); err != nil {
+		if err := backUpBlobs(ctx, damageTracker, out, names); err != nil {
 			return err
 		}
 	}

@@ -71,14 +71,14 @@ type Options struct {
 }
 
 // Restore fills an empty store from a backup, as gate.Restore describes.
-func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
-	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
+func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
+	r := &restore{store: rows.NewStore(emptyStore), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
 		isTestRestore: o.IsTestRestore}
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
 // Migrate fills an empty store from the backup of a read-only gate, as gate.MigrateFromBackup describes.
-func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journalPath string) (Result, error) {
+func Migrate(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blobs storage.Blobs, journalPath string) (Result, error) {
 	f, err := os.Open(journalPath)
 	if err != nil {
 		return Result{}, err
@@ -97,7 +97,7 @@ func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 		return Result{}, err
 	}
 
-	r := &restore{store: rows.NewStore(to), blobs: blobs, backup: frames.NewReader(backup), migrating: true,
+	r := &restore{store: rows.NewStore(emptyStore), blobs: blobs, backup: frames.NewReader(backup), migrating: true,
 		lastWrite: marker.LastWrite}
 	return r.run(ctx, []io.Reader{f}, nil)
 }

@@ -76,16 +76,16 @@ type FileVersion struct {
 }
 
 // DecodeFileVersion decodes the row of a live or deleted file. It reports false for any other row.
-func DecodeFileVersion(key string, value []byte) (v FileVersion, ok bool) {
-	v.key = key
-	if strings.HasPrefix(key, rows.PrefixTrash) {
-		return v, rows.DecodeRow(key, value, &v.TrashItem) == nil && v.Name != "" // a deleted folder has no Name
+func DecodeFileVersion(rowKey string, rowValue []byte) (v FileVersion, ok bool) {
+	v.key = rowKey
+	if strings.HasPrefix(rowKey, rows.PrefixTrash) {
+		return v, rows.DecodeRow(rowKey, rowValue, &v.TrashItem) == nil && v.Name != "" // a deleted folder has no Name
 	}
 
-	if !strings.HasPrefix(key, rows.PrefixFile) {
+	if !strings.HasPrefix(rowKey, rows.PrefixFile) {
 		return v, false
 	}
-	if rows.DecodeRow(key, value, &v.File) != nil {
+	if rows.DecodeRow(rowKey, rowValue, &v.File) != nil {
 		v.File.FailClosed() // if the row is damaged, treat the file's content as missing
 	}
 	return v, true
@@ -262,7 +262,7 @@ func (d *Tracker) RecountDamagedFiles(ctx context.Context) error {
 	return err
 }
 
-// Warnings returns a readiness warning for gate.Gate.Checks if any file is damaged.
+// Warnings returns a readiness warning for gate.Gate.ReadinessChecks if any file is damaged.
 func (d *Tracker) Warnings() []string {
 	if n := d.count.Load(); n > 0 {
 		return []string{fmt.Sprintf(`damaged files: %d; "dcann gate file damaged" lists them`, n)}

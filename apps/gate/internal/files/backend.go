@@ -23,24 +23,24 @@ import (
 // one. A target is a file or a subfolder within a customer's folder.
 type Backend interface {
 	// Read serves a GET or HEAD request.
-	Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error
+	Read(w http.ResponseWriter, r *http.Request, target rows.FileLocation) error
 	// list returns a page of a folder's listing, in the gate's format.
-	list(ctx context.Context, at rows.FileLocation, q listQuery) (vault.Listing, error)
+	list(ctx context.Context, target rows.FileLocation, q listQuery) (vault.Listing, error)
 	// hasExactName reports whether a read of the target is certain to return the file or folder with exactly that name. At a
 	// case-insensitive upstream, for example, a read could return one with another name. If the target does not exist, either
 	// result is allowed.
-	hasExactName(ctx context.Context, at rows.FileLocation) (bool, error)
+	hasExactName(ctx context.Context, target rows.FileLocation) (bool, error)
 	// Write serves a holder's PUT or DELETE of a file. The body is nil for a DELETE.
-	Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error
+	Write(w http.ResponseWriter, r *http.Request, target rows.FileLocation, body *uploads.Upload) error
 	// add stores a new file, and keeps it only if done.commit succeeds.
-	add(ctx context.Context, at rows.FileLocation, body *uploads.Upload, done *completion) error
+	add(ctx context.Context, target rows.FileLocation, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
-	remove(ctx context.Context, at rows.FileLocation) error
+	remove(ctx context.Context, target rows.FileLocation) error
 	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemain if it cannot
 	// confirm that the files are gone.
 	ClearFolder(ctx context.Context, p rows.Folder) error
 	// The "has" method reports whether a file or a non-empty folder exists under exactly this name.
-	has(ctx context.Context, at rows.FileLocation) (bool, error)
+	has(ctx context.Context, target rows.FileLocation) (bool, error)
 	// isEmpty reports whether a customer's folder has no files.
 	isEmpty(ctx context.Context, p rows.Folder) (bool, error)
 }
@@ -106,17 +106,17 @@ func writeListing(w http.ResponseWriter, l vault.Listing) error {
 }
 
 // ErrorForBackendStatus converts an HTTP error status from a backend into the error for the client.
-func ErrorForBackendStatus(status int) error {
-	reason := vault.ReasonOf(status)
-	if status/100 == 4 {
+func ErrorForBackendStatus(httpStatus int) error {
+	reason := vault.ReasonOf(httpStatus)
+	if httpStatus/100 == 4 {
 		reason = cmp.Or(reason, vault.Invalid)
 	}
 
 	// A 401 means that the backend rejected the gate's credentials. Do not pass it on, or the client would blame its own token.
 	if reason == "" || reason == vault.Unauthorised {
-		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, status)
+		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, httpStatus)
 	}
-	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
+	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(httpStatus))
 }
 
 // completion holds the callbacks with which the caller of Backend.add finishes an upload.

@@ -59,14 +59,14 @@ func givenTime(h http.Header) (*int64, error) {
 	return new(given.Unix()), nil
 }
 
-func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error {
-	if at.IsFolder() {
-		return serveListing(w, r, s, at)
+func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, target rows.FileLocation) error {
+	if target.IsFolder() {
+		return serveListing(w, r, s, target)
 	}
 
 	var f rows.File
 	err := s.Store.View(r.Context(), func(t *rows.Txn) error {
-		if !rows.GetCached(t, rows.PrefixFile+at.RelativeURLPath(), &f) {
+		if !rows.GetCached(t, rows.PrefixFile+target.RelativeURLPath(), &f) {
 			return rows.ErrNoFile
 		}
 		return nil
@@ -75,24 +75,24 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileL
 		return err
 	}
 
-	err = s.ServeFile(w, r, at, f)
+	err = s.ServeFile(w, r, target, f)
 	why, damaged := errors.AsType[damage.Kind](err)
 	switch {
 	case !damaged:
 		return err
-	case !s.Damages.RecordDamage(r.Context(), rows.PrefixFile+at.RelativeURLPath(), f.Blob, why): // replaced or removed meanwhile
+	case !s.Damages.RecordDamage(r.Context(), rows.PrefixFile+target.RelativeURLPath(), f.Blob, why): // replaced or removed meanwhile
 		return rows.ErrNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
-		"or ask the provider for a copy from a backup", vault.ShownName(at.Name), why)
+		"or ask the provider for a copy from a backup", vault.ShownName(target.Name), why)
 }
 
 // ServeFile sends a file. If ServeFile returns a damage.Kind, it has written nothing to w.
-func (s *BlobBackend) ServeFile(w http.ResponseWriter, r *http.Request, at rows.FileLocation, f rows.File) error {
+func (s *BlobBackend) ServeFile(w http.ResponseWriter, r *http.Request, target rows.FileLocation, f rows.File) error {
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxSizeVerifiedBeforeSend {
 		var m damage.Row
-		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+at.RelativeURLPath(), &m); err != nil {
+		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+target.RelativeURLPath(), &m); err != nil {
 			return err
 		}
 		if m.Blob == f.Blob && m.Why == damage.WrongDigest {
@@ -171,7 +171,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuer
 
 func (*BlobBackend) hasExactName(context.Context, rows.FileLocation) (bool, error) { return true, nil }
 
-func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) error {
+func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, target rows.FileLocation, body *uploads.Upload) error {
 	status := http.StatusNoContent
 	check := func(old *rows.File) error {
 		status = http.StatusNoContent
@@ -182,7 +182,7 @@ func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.File
 	}
 
 	if body == nil {
-		if err := s.delete(r.Context(), at, check); err != nil {
+		if err := s.delete(r.Context(), target, check); err != nil {
 			return err
 		}
 		w.WriteHeader(status)
@@ -193,7 +193,7 @@ func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, at rows.File
 	if err != nil {
 		return err
 	}
-	f, err := s.put(r.Context(), at, body, given, check, nil)
+	f, err := s.put(r.Context(), target, body, given, check, nil)
 	if err != nil {
 		return err
 	}

@@ -124,13 +124,13 @@ func (c *checkedAbsence) WriteHeader(status int) {
 
 // Read proxies a request for a file to the upstream. It also proxies a request for a listing in one of the upstream's formats,
 // such as Turtle. It serves all other listings in the gate's own format.
-func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, at rows.FileLocation) error {
+func (p UpstreamBackend) Read(w http.ResponseWriter, r *http.Request, target rows.FileLocation) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
-	if !at.IsFolder() || !acceptsJSON {
-		return p.forward(w, r, at)
+	if !target.IsFolder() || !acceptsJSON {
+		return p.forward(w, r, target)
 	}
-	return serveListing(w, r, p, at)
+	return serveListing(w, r, p, target)
 }
 
 func (p UpstreamBackend) list(ctx context.Context, at rows.FileLocation, q listQuery) (l vault.Listing, _ error) {
@@ -175,20 +175,20 @@ func (p UpstreamBackend) hasExactName(ctx context.Context, at rows.FileLocation)
 	return found, wrapUpstreamError(err)
 }
 
-func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, at rows.FileLocation, body *uploads.Upload) (err error) {
+func (p UpstreamBackend) Write(w http.ResponseWriter, r *http.Request, target rows.FileLocation, body *uploads.Upload) (err error) {
 	var f upstream.File
 	var created bool
 	if body == nil {
-		err = p.delete(r.Context(), at, conditions(r.Header))
+		err = p.delete(r.Context(), target, conditions(r.Header))
 	} else {
-		f, created, err = p.put(r.Context(), at, body, conditions(r.Header))
+		f, created, err = p.put(r.Context(), target, body, conditions(r.Header))
 	}
 	if err != nil {
 		return err
 	}
 
 	// Companies may have subscribed to changes of this file.
-	if err := p.Store.RecordFileChange(r.Context(), at); err != nil {
+	if err := p.Store.RecordFileChange(r.Context(), target); err != nil {
 		return err
 	}
 

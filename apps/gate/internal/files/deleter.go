@@ -26,8 +26,8 @@ type Deleter struct {
 
 // NewDeleter returns a deleter that deletes only while mayDelete returns nil. Exactly one of the blob storage and the upstream
 // client must be non-nil.
-func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, up *upstream.Client, backend Backend) *Deleter {
-	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: up, backend: backend}
+func NewDeleter(mayDelete func(context.Context) error, blobs storage.Blobs, upstreamClient *upstream.Client, backend Backend) *Deleter {
+	return &Deleter{mayDelete: mayDelete, blobs: blobs, upstream: upstreamClient, backend: backend}
 }
 
 // CheckDeletionAllowed returns the reason why the gate must not delete files now, or nil. A job can call it to skip work that
@@ -69,12 +69,12 @@ func (d *Deleter) DeleteBlob(ctx context.Context, name string) error {
 }
 
 // DeleteOrphan deletes a blob or an upstream folder that OrphanFinder has found.
-func (d *Deleter) DeleteOrphan(ctx context.Context, name string) error {
+func (d *Deleter) DeleteOrphan(ctx context.Context, blobOrFolderName string) error {
 	return d.ifAllowed(ctx, func() error {
 		if d.UsesUpstream() {
-			return wrapUpstreamError(d.upstream.RemoveAll(ctx, name))
+			return wrapUpstreamError(d.upstream.RemoveAll(ctx, blobOrFolderName))
 		}
-		return d.blobs.Delete(ctx, name)
+		return d.blobs.Delete(ctx, blobOrFolderName)
 	})
 }
 

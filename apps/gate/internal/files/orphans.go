@@ -125,13 +125,13 @@ func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool)
 
 // FindAmong returns the orphans among the given names, sorted. The names must come from a listing made before the call. An
 // upload's row is written before its blob or folder, so a new upload in such a listing is never mistaken for an orphan.
-func (o *OrphanFinder) FindAmong(ctx context.Context, names []string) (orphans []Orphan, _ error) {
-	if len(names) == 0 {
+func (o *OrphanFinder) FindAmong(ctx context.Context, blobOrFolderNames []string) (orphans []Orphan, _ error) {
+	if len(blobOrFolderNames) == 0 {
 		return nil, nil
 	}
 
 	unreferenced := map[string]string{}
-	for _, name := range names {
+	for _, name := range blobOrFolderNames {
 		unreferenced[path.Base(name)] = name
 	}
 	if err := o.eachReference(ctx, func(name string) { delete(unreferenced, name) }); err != nil {

@@ -74,9 +74,9 @@ func dropRevision(ctx context.Context, s rows.Store, at rows.FileLocation) {
 }
 
 // SetRevisionHeader sets the revision header of a response, if the file has a revision.
-func SetRevisionHeader(ctx context.Context, s rows.Store, at rows.FileLocation, h http.Header) {
+func SetRevisionHeader(ctx context.Context, s rows.Store, target rows.FileLocation, h http.Header) {
 	var last revisionRow
-	if found, _ := s.Read(ctx, revisionKey(at), &last); found {
+	if found, _ := s.Read(ctx, revisionKey(target), &last); found {
 		h.Set(vault.HeaderRevision, last.Revision.String())
 	}
 }

@@ -21,21 +21,22 @@ import (
 // ServeOnlyGrantedShapes serves a GET or HEAD under a grant that is limited to certain shapes (record types). Files outside the
 // permission appear not to exist. A listing is always in the gate's own format, because an upstream's listing cannot be
 // filtered.
-func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Backend, at rows.FileLocation, permission grant.Permission) error {
+func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Backend, target rows.FileLocation,
+	permission grant.Permission) error {
 	ctx := r.Context()
-	if !at.IsFolder() {
-		if !permission.Shows(at.Name) {
+	if !target.IsFolder() {
+		if !permission.Shows(target.Name) {
 			return rows.ErrNoFile
 		}
 		// Check the exact name, because a storage server that ignores case could serve a file that the permission does not cover.
-		exact, err := backend.hasExactName(ctx, at)
+		exact, err := backend.hasExactName(ctx, target)
 		if err != nil {
 			return err
 		}
 		if !exact {
 			return rows.ErrNoFile
 		}
-		return backend.Read(w, r, at)
+		return backend.Read(w, r, target)
 	}
 
 	q, err := parseListQuery(r)
@@ -44,10 +45,10 @@ func ServeOnlyGrantedShapes(w http.ResponseWriter, r *http.Request, backend Back
 	}
 
 	var l vault.Listing
-	if at.Name == "" {
-		l, err = listShapes(ctx, backend, at, permission, q)
+	if target.Name == "" {
+		l, err = listShapes(ctx, backend, target, permission, q)
 	} else {
-		l, err = listShapeFolder(ctx, backend, at, permission, q)
+		l, err = listShapeFolder(ctx, backend, target, permission, q)
 	}
 	if err != nil {
 		return err

@@ -22,20 +22,20 @@ import (
 //
 // If there is no such file, the result is the name under which to create it. In that name, the segments for existing folders keep
 // their stored form. The other segments stay as the client sent them, but a segment that mixes both forms is converted to NFC.
-func ResolveUnicodeName(ctx context.Context, backend Backend, at rows.FileLocation) (rows.FileLocation, error) {
+func ResolveUnicodeName(ctx context.Context, backend Backend, target rows.FileLocation) (rows.FileLocation, error) {
 	// The name has only one Unicode form, as every ASCII name does.
-	if norm.NFD.IsNormalString(at.Name) && norm.NFC.IsNormalString(at.Name) {
-		return at, nil
+	if norm.NFD.IsNormalString(target.Name) && norm.NFC.IsNormalString(target.Name) {
+		return target, nil
 	}
-	if found, err := backend.has(ctx, at); found || err != nil {
-		return at, err
+	if found, err := backend.has(ctx, target); found || err != nil {
+		return target, err
 	}
 
-	name, _, err := resolveBelow(ctx, backend, rows.FileLocation{Holder: at.Holder, Path: at.Path, Name: ""}, at.Name)
+	name, _, err := resolveBelow(ctx, backend, rows.FileLocation{Holder: target.Holder, Path: target.Path, Name: ""}, target.Name)
 	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
-		at.Name = name
+		target.Name = name
 	}
-	return at, err
+	return target, err
 }
 
 // resolveBelow resolves a relative path inside an existing folder, one segment at a time. It returns the full name, and whether

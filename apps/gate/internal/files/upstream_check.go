@@ -98,13 +98,13 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 // The argument expectedToExist is the caller's guess: true after an upload, for example, and false after a deletion. To keep
 // ordinary requests cheap, RecordFolderExistence queries the upstream only if the store disagrees with that guess. It always
 // saves the upstream's response, never the guess.
-func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.FileLocation, expectedToExist bool) {
+func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, target rows.FileLocation, expectedToExist bool) {
 	var known bool
 	var folder string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		var seen int64
-		known = t.Get(rows.PrefixFolderSeen+at.Path, &seen) && seen > t.FileLossAcceptedAt()
-		folder = t.UpstreamFolderName(at.Path)
+		known = t.Get(rows.PrefixFolderSeen+target.Path, &seen) && seen > t.FileLossAcceptedAt()
+		folder = t.UpstreamFolderName(target.Path)
 		return nil
 	})
 	if err != nil || known == expectedToExist {
@@ -116,15 +116,15 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, at rows.File
 		return // the record is right after all, or the query failed
 	}
 
-	_ = u.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
+	_ = u.Store.Update(ctx, target.Holder, func(t *rows.Txn) error {
 		// Add no row if the folder was deleted meanwhile, or its customer is being erased.
-		_, live := t.FolderOf(at.Holder, at.Path)
+		_, live := t.FolderOf(target.Holder, target.Path)
 		if !found {
-			t.Delete(rows.PrefixFolderSeen + at.Path)
-		} else if live && !t.Account(at.Holder).Erasing {
+			t.Delete(rows.PrefixFolderSeen + target.Path)
+		} else if live && !t.Account(target.Holder).Erasing {
 			// The gate ignores a folder that was last seen at or before the accepted loss. This folder exists, so record a time
 			// after that loss, even if this gate's clock is still earlier.
-			t.Put(rows.PrefixFolderSeen+at.Path, max(u.Now().Unix(), t.FileLossAcceptedAt()+1))
+			t.Put(rows.PrefixFolderSeen+target.Path, max(u.Now().Unix(), t.FileLossAcceptedAt()+1))
 		}
 		return nil
 	})

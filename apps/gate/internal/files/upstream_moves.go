@@ -13,8 +13,8 @@ import (
 // from an incomplete listing may therefore be left behind, but it is never destroyed.
 
 // RemoveCopiedFiles deletes the named files, which a move has copied to another vault, from a folder at the upstream.
-func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folder, fileNames []string) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(moved.Path) })
+func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, movedFolder rows.Folder, fileNames []string) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(movedFolder.Path) })
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folde
 	}
 
 	// The folder may vanish with its last file, and UpstreamFolders.verify must not mistake that for a lost disk.
-	if err := u.Store.DeleteKeys(ctx, []string{rows.PrefixFolderSeen + moved.Path}); err != nil {
+	if err := u.Store.DeleteKeys(ctx, []string{rows.PrefixFolderSeen + movedFolder.Path}); err != nil {
 		return err
 	}
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
@@ -36,8 +36,8 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, moved rows.Folde
 
 // CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error only if the
 // wallet claims to have copied everything and the folder is not yet deleted. In all other cases they are just logged.
-func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, moved rows.Folder, copied vault.Copied) error {
-	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(moved.Path) })
+func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, movedFolder rows.Folder, copied vault.Copied) error {
+	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(movedFolder.Path) })
 	if err != nil {
 		return err
 	}
@@ -46,12 +46,12 @@ func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, moved rows.Fol
 	if err != nil || !left {
 		return wrapUpstreamError(err)
 	}
-	if copied == vault.CopiedAll && moved.Deleted == "" {
+	if copied == vault.CopiedAll && movedFolder.Deleted == "" {
 		return grant.Errorf(vault.Precondition, "the old folder was kept, because it lists files that the move has not copied: "+
 			"repeat this step")
 	}
 
 	u.Tester.log.Warn("a move has left files at the upstream: they stay until the customer is erased",
-		"place", moved.Path, "customer", rows.PassportAlias(moved.Holder))
+		"place", movedFolder.Path, "customer", rows.PassportAlias(movedFolder.Holder))
 	return nil
 }

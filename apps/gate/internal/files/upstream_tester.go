@@ -164,11 +164,11 @@ var (
 		"because its storage is full or refuses writes: ask its provider to run dcann gate check. The folder was kept")
 )
 
-// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. The path names the holder's
+// CheckMoveAllowed returns an error for the holder if the upstream has failed the gate's test. folderPath names the holder's
 // folder, and is empty if the holder has no folder yet. If the upstream is too full to be tested, a move away from it is still
 // allowed, because the gate then keeps the old folder.
-func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, path string) error {
-	err := u.resultForHolder(ctx, path)
+func (u UpstreamFolders) CheckMoveAllowed(ctx context.Context, folderPath string) error {
+	err := u.resultForHolder(ctx, folderPath)
 	switch {
 	case errors.Is(err, upstream.ErrNoListing):
 		return grant.Errorf(vault.UnsafeStorage, "this vault cannot take part in a move, because its storage lists no folders")

@@ -141,18 +141,18 @@ func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
 
 // Assign gives a passport a folder at a location that the provider chooses. It is idempotent.
-func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, folder string) (Assignment, error) {
-	folder = strings.Trim(folder, "/")
-	if err := cmp.Or(ValidateStrandID(strandID), checkFolder(folder)); err != nil {
+func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, folderName string) (Assignment, error) {
+	folderName = strings.Trim(folderName, "/")
+	if err := cmp.Or(ValidateStrandID(strandID), checkFolder(folderName)); err != nil {
 		return Assignment{}, err
 	}
 
 	var path string
 	err := ps.Store.Update(ctx, passport, func(t *rows.Txn) (err error) {
-		path, err = ps.assign(t, passport, strandID, folder)
+		path, err = ps.assign(t, passport, strandID, folderName)
 		return err
 	})
-	return Assignment{Path: path, Folder: folder}, err
+	return Assignment{Path: path, Folder: folderName}, err
 }
 
 // assign is Assign within a transaction that holds the passport's lock. It returns the folder's path at the gate.
@@ -261,8 +261,8 @@ func (ps *Service) folderAt(ctx context.Context, path string) (p rows.Folder, _ 
 }
 
 // RemoveAt removes the folder with this path or upstream location, together with its files.
-func (ps *Service) RemoveAt(ctx context.Context, path string) error {
-	p, err := ps.folderAt(ctx, path)
+func (ps *Service) RemoveAt(ctx context.Context, folderPath string) error {
+	p, err := ps.folderAt(ctx, folderPath)
 	if err != nil {
 		return err
 	}
@@ -282,10 +282,10 @@ const notRemoved = `the folder has live grants, and was not removed: %v. To stop
 //
 // UnassignByPath records a deletion and a purge in the revocation journal. Every release replays these entries without contacting
 // the upstream.
-func (ps *Service) UnassignByPath(ctx context.Context, path string) error {
-	p, err := ps.folderAt(ctx, path)
+func (ps *Service) UnassignByPath(ctx context.Context, folderPath string) error {
+	p, err := ps.folderAt(ctx, folderPath)
 	if errors.Is(err, vault.NotFound) {
-		return ps.releaseClaims(ctx, strings.Trim(path, "/"), err)
+		return ps.releaseClaims(ctx, strings.Trim(folderPath, "/"), err)
 	}
 	if err != nil {
 		return err

@@ -44,9 +44,9 @@ type Service struct {
 }
 
 // ValidateStrandID validates a folder's ID, which is also the ID of its strand.
-func ValidateStrandID(id string) error {
-	if !registry.ValidLabel(id) {
-		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", id)
+func ValidateStrandID(strandID string) error {
+	if !registry.ValidLabel(strandID) {
+		return grant.Errorf(vault.Invalid, "id %.40q: expected the id of a strand, [a-z][a-z0-9-]{0,31}", strandID)
 	}
 	return nil
 }
@@ -200,10 +200,10 @@ func (ps *Service) addDisclosure(t *rows.Txn, p *rows.Folder, holder *lookups.Re
 	return nil
 }
 
-// SubmitAcceptance submits the acceptance for the folder at path, if the holder's record lists its public strand by now.
-func (ps *Service) SubmitAcceptance(ctx context.Context, path string) error {
+// SubmitAcceptance submits the acceptance for the folder at folderPath, if the holder's record lists its public strand by now.
+func (ps *Service) SubmitAcceptance(ctx context.Context, folderPath string) error {
 	var p rows.Folder
-	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
+	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+folderPath, &p); !found || p.Deleted != "" {
 		return err
 	}
 	return ps.Acceptor.accept(ctx, ps.Lookups.LookUpFresh(ctx, p.Holder), &p)
@@ -212,11 +212,11 @@ func (ps *Service) SubmitAcceptance(ctx context.Context, path string) error {
 // Delete deletes a holder's folder. It succeeds even if the holder has no such folder, and so reveals nothing about other
 // holders' folders. The argument "copied" is set only if the deletion ends a move. Such a deletion removes no file at an
 // upstream: see RemoveCopiedFiles.
-func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, path string, copied vault.Copied) error {
+func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, folderPath string, copied vault.Copied) error {
 	var p rows.Folder
 	var keepFolder bool
 	err := ps.Store.View(ctx, func(t *rows.Txn) error {
-		if t.Get(rows.PrefixStrandFolder+path, &p) && p.Deleted != "" {
+		if t.Get(rows.PrefixStrandFolder+folderPath, &p) && p.Deleted != "" {
 			_, hasNewOwner := t.ConflictingClaim(p.Holder, t.UpstreamFolderName(p.Path))
 			keepFolder = hasNewOwner || t.HasLeftoverFilesFromMove(p)
 		}
@@ -306,11 +306,11 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 	return done, err
 }
 
-// RemoveIfNeverUsed permanently removes the folder at path if it is empty, has never been ready, and is not the destination of a
+// RemoveIfNeverUsed permanently removes the folder at folderPath if it is empty, has never been ready, and is not the destination of a
 // move.
-func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
+func (ps *Service) RemoveIfNeverUsed(ctx context.Context, folderPath string) error {
 	var p rows.Folder
-	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {
+	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+folderPath, &p); !found || p.Deleted != "" {
 		return err
 	}
 
@@ -342,7 +342,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, path string) error {
 }
 
 // ListFoldersAndGrants returns a holder's folders and a page of their grants, from one consistent view of the store.
-func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.ResolvedRecord, after string) (vault.Holder, error) {
+func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.ResolvedRecord, grantCursor string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows.Txn) error {
 		ownFolders := t.FoldersOf(holder.ID)
@@ -367,7 +367,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 			all.Places = append(all.Places, shown)
 		}
 
-		all.Grants, all.Next = ps.Grants.ListHolderGrants(t, holder.ID, after)
+		all.Grants, all.Next = ps.Grants.ListHolderGrants(t, holder.ID, grantCursor)
 		return nil
 	}
 

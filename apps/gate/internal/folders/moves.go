@@ -196,8 +196,8 @@ func (ms *MoveService) RemoveCopiedFiles(ctx context.Context, holder registry.ID
 }
 
 // CheckWritable returns an error if a target's folder does not exist or is frozen.
-func (ms *MoveService) CheckWritable(ctx context.Context, at rows.FileLocation) error {
-	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(at) })
+func (ms *MoveService) CheckWritable(ctx context.Context, target rows.FileLocation) error {
+	return ms.Store.View(ctx, func(t *rows.Txn) error { return t.CheckWritable(target) })
 }
 
 // holderView returns the holder's view of a folder. The folder is ready once the holder's registry record lists its strand.

@@ -141,7 +141,7 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// Warnings returns a readiness warning for gate.Gate.Checks while strands still lack a new acceptance. It is passed the
+// Warnings returns a readiness warning for gate.Gate.ReadinessChecks while strands still lack a new acceptance. It is passed the
 // provider's own record.
 func (r *AcceptanceRenewer) Warnings(ctx context.Context, provider *lookups.ResolvedRecord) []string {
 	thefts := theftsOf(provider.OrgKeyring)

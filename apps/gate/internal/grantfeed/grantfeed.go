@@ -118,11 +118,11 @@ const maxChanges = 100
 // If the store has lost writes since the cursor was issued, the feed is reset. By default the feed restarts from the beginning,
 // because a client may respond to a reset by discarding everything that it has read. With rewindOnlyToLoss, the feed rewinds only
 // to the start of the lost period, if that start is known.
-func (nf *Feed) ReadPage(ctx context.Context, company registry.ID, after Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
+func (nf *Feed) ReadPage(ctx context.Context, company registry.ID, afterCursor Cursor, rewindOnlyToLoss bool) (page vault.News, _ error) {
 	receipts := rows.PrefixReceipt + string(company)
 	changed := rows.PrefixGrantFeed + string(company)
 	read := func(t *rows.Txn) error {
-		cursor := after
+		cursor := afterCursor
 		restored := strconv.FormatInt(nf.Guard.LastRestoreUnix(), 10)
 		var newest int64
 		t.Get(changed+"~", &newest) // this row holds the time of the list's last entry

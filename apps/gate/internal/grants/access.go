@@ -48,7 +48,7 @@ type Access struct {
 // Authorize checks an action on one strand of a grant. The choosePath callback picks the strand's path from the grant's paths. If the
 // action is empty, Authorize checks only that the grant is valid. tokenKey is the public key with which the client obtained its
 // token.
-func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, tokenKey jws.Multikey, action grant.Action,
+func (ac *AccessChecker) Authorize(ctx context.Context, grantName grant.Name, tokenKey jws.Multikey, action grant.Action,
 	choosePath func(paths []string) string) (*Access, error) {
 	if held := ac.BlockErr.Load(); held != nil {
 		return nil, *held
@@ -60,12 +60,12 @@ func (ac *AccessChecker) Authorize(ctx context.Context, name grant.Name, tokenKe
 	var holder rows.Account
 
 	gather := func(t *rows.Txn) error {
-		*a = Access{Name: name, Facts: grant.Facts{Now: ac.Now(), Action: action, TokenKey: tokenKey}}
-		if !rows.GetCached(t, rows.PrefixGrant+string(name), &a.Row) {
+		*a = Access{Name: grantName, Facts: grant.Facts{Now: ac.Now(), Action: action, TokenKey: tokenKey}}
+		if !rows.GetCached(t, rows.PrefixGrant+string(grantName), &a.Row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 
-		f.Deposit = ac.Guard.EffectiveGrantState(name, &a.Row)
+		f.Deposit = ac.Guard.EffectiveGrantState(grantName, &a.Row)
 		f.Path = choosePath(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err

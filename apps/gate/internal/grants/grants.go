@@ -284,9 +284,9 @@ func (gs *Service) confirm(t *rows.Txn, g *grant.Grant, row rows.Grant) (string,
 }
 
 // ListHolderGrants returns a page of a holder's grants, and the cursor for the next page.
-func (gs *Service) ListHolderGrants(t *rows.Txn, holder registry.ID, after string) (page []vault.Held, nextCursor string) {
+func (gs *Service) ListHolderGrants(t *rows.Txn, holder registry.ID, cursor string) (page []vault.Held, nextCursor string) {
 	const maxItems = 500
-	for _, e := range rows.Scan[rows.RawValue](t, rows.PrefixHolderGrant+string(holder)+"/", after, maxItems) {
+	for _, e := range rows.Scan[rows.RawValue](t, rows.PrefixHolderGrant+string(holder)+"/", cursor, maxItems) {
 		var row rows.Grant
 		var signed rows.SignedGrantAndReceipts
 		t.Get(rows.PrefixGrant+e.Key, &row)

@@ -136,13 +136,13 @@ type ReceiptQuery struct {
 }
 
 // List returns a page of a party's receipts. The keys are their cursors.
-func (rl *Receipts) List(ctx context.Context, party registry.ID, q ReceiptQuery) ([]rows.KeyValue[string], error) {
+func (rl *Receipts) List(ctx context.Context, holderOrCompany registry.ID, q ReceiptQuery) ([]rows.KeyValue[string], error) {
 	if q.Backwards {
 		return rows.Query(ctx, rl.Store, func(t *rows.Txn) []rows.KeyValue[string] {
-			return ReceiptsBefore(t, party, q.Before, q.Limit)
+			return ReceiptsBefore(t, holderOrCompany, q.Before, q.Limit)
 		})
 	}
-	return rows.ReadPage[string](ctx, rl.Store, rows.PrefixReceipt+string(party)+"/", q.After, q.Limit)
+	return rows.ReadPage[string](ctx, rl.Store, rows.PrefixReceipt+string(holderOrCompany)+"/", q.After, q.Limit)
 }
 
 // MaxTimeKey is the greatest possible result of rows.TimeKey.
@@ -153,11 +153,11 @@ const MaxTimeKey = "ffffffffffffff"
 // Stores can only scan forwards. ReceiptsBefore therefore scans one time window after another, going back in time, and adapts the
 // window's size to the density of receipts. Its cost grows with the limit, and with the logarithm of the time gaps between
 // receipts. The length of the list does not affect the cost.
-func ReceiptsBefore(t *rows.Txn, party registry.ID, endMicros int64, limit int) (found []rows.KeyValue[string]) {
-	prefix := rows.PrefixReceipt + string(party) + "/"
+func ReceiptsBefore(t *rows.Txn, holderOrCompany registry.ID, endMicros int64, limit int) (found []rows.KeyValue[string]) {
+	prefix := rows.PrefixReceipt + string(holderOrCompany) + "/"
 	var last int64 // the time of the newest receipt, read from the row whose key ends in "~"
 	oldest := rows.Scan[rows.RawValue](t, prefix, "", 1)
-	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(party)+"~", &last) {
+	if len(oldest) == 0 || !t.Get(rows.PrefixReceipt+string(holderOrCompany)+"~", &last) {
 		return nil
 	}
 	first, _ := strconv.ParseInt(oldest[0].Key, 16, 64)

@@ -46,14 +46,14 @@ var (
 // this vault.
 //
 // The error may be ErrUndecided. With AllFolders, that error occurs only during a registry outage.
-func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder registry.ID, path string) error {
-	live, err := liveOn(ctx, gs.Store, holder, path)
+func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder registry.ID, folderPath string) error {
+	live, err := liveOn(ctx, gs.Store, holder, folderPath)
 	if err != nil || len(live) == 0 {
 		return err
 	}
 
 	record, err := gs.proveHolder(ctx, holder)
-	if errors.Is(err, errUnusableResponse) && path == AllFolders {
+	if errors.Is(err, errUnusableResponse) && folderPath == AllFolders {
 		record = new(registry.Record) // an erasure must finish, so stop the grants as if the holder had moved
 	} else if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder regi
 	}
 
 	for _, g := range live {
-		hasLeft, err := gs.stopIfLeft(ctx, holder, g.name, record, path)
+		hasLeft, err := gs.stopIfLeft(ctx, holder, g.name, record, folderPath)
 		if err == nil && !hasLeft {
 			err = gs.revokeOne(ctx, g.name)
 		}

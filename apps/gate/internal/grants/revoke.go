@@ -243,13 +243,13 @@ func (gs *Service) ReissueFinalReceipts(ctx context.Context, heldGrants []vault.
 }
 
 // MarkGrantExpired marks a grant as expired, which frees its share of the holder's quota.
-func (gs *Service) MarkGrantExpired(ctx context.Context, name grant.Name, holder registry.ID) error {
+func (gs *Service) MarkGrantExpired(ctx context.Context, grantName grant.Name, holder registry.ID) error {
 	return gs.Store.Update(ctx, holder, func(t *rows.Txn) error {
 		var row rows.Grant
-		if t.Get(rows.PrefixGrant+string(name), &row) && row.IsActiveOrPaused() {
-			journal.RemoveGrantFromQuotaAndIndexes(t, name, &row)
+		if t.Get(rows.PrefixGrant+string(grantName), &row) && row.IsActiveOrPaused() {
+			journal.RemoveGrantFromQuotaAndIndexes(t, grantName, &row)
 			row.Deposit.Stopped = grant.Expired
-			t.Put(rows.PrefixGrant+string(name), row)
+			t.Put(rows.PrefixGrant+string(grantName), row)
 		}
 		return nil
 	})

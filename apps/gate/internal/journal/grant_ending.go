@@ -42,7 +42,7 @@ func ApplyGrantEnding(t *rows.Txn, ending GrantEnding, row *rows.Grant) {
 
 // RemoveGrantFromQuotaAndIndexes is called when a grant is about to end. It releases the grant's share of the holder's quota. It
 // also removes the grant from two indexes: open grants (which let anyone read), and grants that subscribe to file changes.
-func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Grant) {
+func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, grantName grant.Name, row *rows.Grant) {
 	if row.Content.Iss == "" || !row.IsActiveOrPaused() {
 		return
 	}
@@ -52,11 +52,11 @@ func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, name grant.Name, row *rows.Gran
 	t.PutAccount(row.Content.Iss, a)
 
 	if row.Content.Allows(grant.Subscribe) {
-		t.UnsubscribeGrant(name, &row.Content)
+		t.UnsubscribeGrant(grantName, &row.Content)
 	}
 	for _, path := range row.Content.Paths {
 		if row.Content.Open() {
-			t.Delete(rows.PrefixOpenGrant + path + " " + string(name))
+			t.Delete(rows.PrefixOpenGrant + path + " " + string(grantName))
 		}
 	}
 }

@@ -134,8 +134,8 @@ func (j *File) Size() (int64, error) {
 
 // LinesAfter returns a reader that starts just after the line that contains the given offset. With offset 0, it skips only the
 // header.
-func (j *File) LinesAfter(offset int64) io.Reader {
-	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
+func (j *File) LinesAfter(byteOffset int64) io.Reader {
+	r := bufio.NewReader(io.NewSectionReader(j.file, byteOffset, math.MaxInt64))
 	// The error can be ignored, because the caller's first read will fail in the same way.
 	_, _ = r.ReadString('\n')
 	return r

@@ -35,13 +35,13 @@ func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
 	return failure
 }
 
-// AddFailureCause adds the underlying registry failure to err. The message of err is worded for clients. The added cause tells
+// AddFailureCause adds the underlying registry failure to lookupErr, whose message is worded for clients. The added cause tells
 // the operator why the record with the given ID could not be verified.
-func (ps *Resolver) AddFailureCause(id registry.ID, err error) error {
-	failure := ps.lastFailure(id.Country())
-	lacksProof := errors.Is(err, grant.CountryUnreachable) || errors.Is(err, grant.Unverifiable)
+func (ps *Resolver) AddFailureCause(recordID registry.ID, lookupErr error) error {
+	failure := ps.lastFailure(recordID.Country())
+	lacksProof := errors.Is(lookupErr, grant.CountryUnreachable) || errors.Is(lookupErr, grant.Unverifiable)
 	if failure == nil || !lacksProof {
-		return err
+		return lookupErr
 	}
-	return fmt.Errorf("%w (the cause: %s)", err, errtext.TextForOperator(failure))
+	return fmt.Errorf("%w (the cause: %s)", lookupErr, errtext.TextForOperator(failure))
 }

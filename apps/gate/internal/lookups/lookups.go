@@ -230,12 +230,12 @@ func (ps *Resolver) LookUpFresh(ctx context.Context, id registry.ID) *ResolvedRe
 	return ps.LookUp(ctx, id)
 }
 
-// LookUpNoOlderThanAccount is like Get, but never returns a record older than the version stored in the given account. That
+// LookUpNoOlderThanAccount is like LookUp, but never returns a record older than the version stored in the given account. That
 // version is the newest that any of the provider's gates has seen. An older record could still list a key that the owner has
 // since removed.
-func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID, a rows.Account) *ResolvedRecord {
+func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID, account rows.Account) *ResolvedRecord {
 	p := ps.LookUp(ctx, id)
-	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(a) }
+	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(account) }
 	if !behind() {
 		return p
 	}
@@ -249,7 +249,7 @@ func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID
 	// If the fresh record is still too old, the registry's node is lagging, so treat the record as unproved. Do so even if the
 	// record is deactivated, because the account's newer version shows that a recovery has undone the deactivation. An erased
 	// record is still treated as gone.
-	if behind() && (p.Record != nil || a.Seq != erasedSeq) {
+	if behind() && (p.Record != nil || account.Seq != erasedSeq) {
 		return &ResolvedRecord{ID: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
@@ -259,8 +259,8 @@ func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID
 // is lower, the holder has seen a newer record, so RefreshIfEpochBelow fetches the newest record from the registry. If the fetch
 // fails, the organisation is returned as unproved. Returning the stale record instead would make the gate wrongly reject a new
 // grant as issued to a different owner.
-func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *ResolvedRecord, epoch uint64) *ResolvedRecord {
-	if organisation.Record == nil || organisation.Epoch >= epoch {
+func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *ResolvedRecord, minEpoch uint64) *ResolvedRecord {
+	if organisation.Record == nil || organisation.Epoch >= minEpoch {
 		return organisation
 	}
 
