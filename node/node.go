@@ -78,29 +78,29 @@ type Node struct {
 	closeErr      error
 }
 
-// Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run. The version
-// parameter is the software's version. ctx applies only to the Open call. The caller must close the node, even after Run.
+// Open locks the data directory, opens its content and binds the listeners. Requests are served only during Run.
+// ctx applies only to the Open call. The caller must close the node, even after Run.
 //
 // If the node is in a cluster, or Config.RequiresManualBootstrap is true, the state and the Raft log are opened later, by Run.
 // Opening them may involve a wait, and only Run can serve health probes in the meantime.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the directory or an address,
 // if the disk is nearly full, or if a certificate does not match its key.
-func Open(ctx context.Context, config Config, version string, log *slog.Logger) (*Node, error) {
+func Open(ctx context.Context, config Config, softwareVersion string, log *slog.Logger) (*Node, error) {
 	config, err := config.complete()
 	if err != nil {
 		return nil, err
 	}
 
 	n := &Node{
-		config: config, version: version, log: log,
+		config: config, version: softwareVersion, log: log,
 		ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}),
 		reload: make(chan struct{}, 1),
 	}
 	if n.public, err = httpservice.NewWithDirLock(config.listener(), log); err != nil {
 		return nil, err
 	}
-	log.Info("starting", "version", version)
+	log.Info("starting", "version", softwareVersion)
 
 	n.lastBackup = lastbackup.Open(config.Data)
 	n.lastChanges = lastbackup.OpenChangeFileTimestamp(config.Data)

@@ -29,14 +29,14 @@ func (a *Activity) IdleFor() time.Duration {
 
 // WithIdleTimeout returns a context that is cancelled once all activities have been idle for the timeout. Idle time before this
 // call does not count. The cancellation's cause wraps a stall.UnresponsiveError and context.DeadlineExceeded. Call stop when the wait is over.
-func WithIdleTimeout(ctx context.Context, timeout time.Duration, activities ...*Activity) (_ context.Context, stop func()) {
+func WithIdleTimeout(ctx context.Context, timeout time.Duration, peerActivities ...*Activity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
 	var mu sync.Mutex // guards the clock variable, and serializes its Reset and Stop
 	var clock *time.Timer
 	check := func() {
 		silent := timeout
-		for _, party := range activities {
+		for _, party := range peerActivities {
 			silent = min(silent, party.IdleFor())
 		}
 		if silent >= timeout {

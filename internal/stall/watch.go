@@ -21,14 +21,14 @@ func IsStallError(err error) bool {
 	return ok
 }
 
-// StartPeriodic calls f repeatedly, and pauses before each call. It ends when ctx is done or the returned "stop" function is
-// called. That function waits for f to return, and must be called only once.
-func StartPeriodic(ctx context.Context, pause time.Duration, f func(context.Context)) (stop func()) {
+// StartPeriodic calls task repeatedly, and pauses before each call. It ends when ctx is done or the returned "stop" function is
+// called. That function waits for task to return, and must be called only once.
+func StartPeriodic(ctx context.Context, pause time.Duration, task func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {
-		f(ctx)
+		task(ctx)
 		for sleep(ctx.Done(), pause) {
-			f(ctx)
+			task(ctx)
 		}
 	})
 	return func() {

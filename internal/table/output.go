@@ -178,16 +178,16 @@ func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cell
 func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
 
 // Save durably records that results have been written for the given rows, in addition to the rows saved earlier.
-func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err error) {
-	if len(rows) > 0 { // a run that adds nothing must not extend the life of old results
+func (o *Output) Save(finishedRows []Row, callerCounters map[string]int, now time.Time) (err error) {
+	if len(finishedRows) > 0 { // a run that adds nothing must not extend the life of old results
 		o.Saved = now
 	}
-	for _, row := range rows {
+	for _, row := range finishedRows {
 		o.add(row)
 	}
-	o.Rows += len(rows)
+	o.Rows += len(finishedRows)
 	o.Sum = o.sum.Sum(nil)
-	o.Counts = counts
+	o.Counts = callerCounters
 	o.Bytes, err = o.file.Seek(0, io.SeekCurrent)
 	if err != nil || o.Rows == 0 {
 		return err
@@ -204,10 +204,10 @@ func (o *Output) Save(rows []Row, counts map[string]int, now time.Time) (err err
 	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
-// Close ends the run. If complete is true, the results replace the file at the output's path.
-func (o *Output) Close(complete bool) (err error) {
+// Close ends the run. If allRowsDone is true, the results replace the file at the output's path.
+func (o *Output) Close(allRowsDone bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
-	if complete {
+	if allRowsDone {
 		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.CheckFromVerification(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()

@@ -24,9 +24,9 @@ func SeededKey(seed []byte) jws.PrivateKey {
 	return must(jws.ParsePrivateKey(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
 }
 
-// KeySeed returns a deterministic 32-byte seed for name. Golden files depend on its value.
-func KeySeed(name string) []byte {
-	seed := sha256.Sum256([]byte("dcann test key " + name))
+// KeySeed returns a deterministic 32-byte seed for keyName. Golden files depend on its value.
+func KeySeed(keyName string) []byte {
+	seed := sha256.Sum256([]byte("dcann test key " + keyName))
 	return seed[:]
 }
 

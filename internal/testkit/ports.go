@@ -35,9 +35,9 @@ func FreePort(t testing.TB) string {
 
 // FreeBasePort returns a base such that base+offset is a free TCP port on 127.0.0.1 for each offset. These ports are reserved until t
 // ends.
-func FreeBasePort(t testing.TB, offsets ...int) int {
+func FreeBasePort(t testing.TB, portOffsets ...int) int {
 	t.Helper()
-	return reserveFor(t, "127.0.0.1", offsets...)
+	return reserveFor(t, "127.0.0.1", portOffsets...)
 }
 
 // ReserveAddress is like FreeAddressOn, for callers without a testing.TB. The port is reserved until the process exits.

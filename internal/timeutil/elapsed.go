@@ -14,5 +14,5 @@ func ElapsedBetween(from, to time.Time) time.Duration {
 // Since is like time.Since, but includes any time that the machine was suspended.
 func Since(t time.Time) time.Duration { return ElapsedBetween(t, time.Now()) }
 
-// IsDue reports whether the wall clock or the monotonic clock has reached t.
-func IsDue(t time.Time) bool { return Since(t) >= 0 }
+// IsDue reports whether the wall clock or the monotonic clock has reached deadline.
+func IsDue(deadline time.Time) bool { return Since(deadline) >= 0 }

@@ -15,11 +15,11 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// RunPeriodically calls do() immediately, and then repeatedly until ctx is done, with the given pause between calls.
-func RunPeriodically(ctx context.Context, pause time.Duration, do func()) {
+// RunPeriodically calls task() immediately, and then repeatedly until ctx is done, with the given pause between calls.
+func RunPeriodically(ctx context.Context, pause time.Duration, task func()) {
 	tick := time.Tick(pause)
 	for {
-		do()
+		task()
 		select {
 		case <-tick:
 		case <-ctx.Done():

@@ -124,8 +124,8 @@ func (p *Application) Details() []ApplicationDetail {
 }
 
 // ChangesSince returns the details that have changed since an earlier decision.
-func (p *Application) ChangesSince(d Decision) ([]ApplicationDetail, error) {
-	then, err := registry.ReplayOperation([]byte(d.Operation))
+func (p *Application) ChangesSince(earlier Decision) ([]ApplicationDetail, error) {
+	then, err := registry.ReplayOperation([]byte(earlier.Operation))
 	if err != nil {
 		return nil, err
 	}
@@ -197,8 +197,9 @@ func (p *Application) Summary() string {
 	return strings.Join(parts, "; ")
 }
 
-// DescribeApproval lists the details that an approval would confirm, and flags those that have changed. epoch is the value of --epoch.
-func (p *Application) DescribeApproval(epoch uint64) []string {
+// DescribeApproval lists the details that an approval would confirm, and flags those that have changed. newEpoch is the value of
+// --epoch.
+func (p *Application) DescribeApproval(newEpoch uint64) []string {
 	lines := []string{fmt.Sprintf("%s is %s%s", p.Head.ID, p.Accreditation.Status, text.PrefixIfNotEmpty(": ", p.Accreditation.Reason))}
 	lines = append(lines, p.lines()...)
 	if p.handedIn {
@@ -207,8 +208,8 @@ func (p *Application) DescribeApproval(epoch uint64) []string {
 	if past := p.Past(); past != "" {
 		lines = append(lines, past)
 	}
-	if p.Accreditation.Epoch > 0 && epoch > p.Accreditation.Epoch {
-		lines = append(lines, epochRises(epoch))
+	if p.Accreditation.Epoch > 0 && newEpoch > p.Accreditation.Epoch {
+		lines = append(lines, epochRises(newEpoch))
 	}
 	return lines
 }

@@ -76,14 +76,14 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 
 // NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If
 // MayBeSold is true, the caller must ask the operator before an approval whether the owner is still the same.
-func (p *Application) NewDecision(v Verdict, epoch uint64, warnings []string) Decision {
-	if epoch == 0 {
-		epoch = max(1, p.Accreditation.Epoch)
+func (p *Application) NewDecision(v Verdict, newEpoch uint64, warnings []string) Decision {
+	if newEpoch == 0 {
+		newEpoch = max(1, p.Accreditation.Epoch)
 	}
-	if v == Approved && p.MayBeSold() && epoch == p.Accreditation.Epoch {
+	if v == Approved && p.MayBeSold() && newEpoch == p.Accreditation.Epoch {
 		warnings = append(warnings, "its owner was declared to be the same, so it keeps the permissions that people gave to it")
 	}
-	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Accreditation: p.Accreditation, Epoch: epoch, Warnings: warnings,
+	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Accreditation: p.Accreditation, Epoch: newEpoch, Warnings: warnings,
 		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Accreditation)}
 }
 
@@ -303,15 +303,15 @@ func (d Decision) warnings() []string {
 
 // Sign signs a status for each approval and each public decline. Each status is dated with the given time. The exception is the
 // status for a handed-in update: it gets the update's "iat", the time that was agreed with the organisation.
-func (f *DecisionFile) Sign(key jws.PrivateKey, at time.Time) error {
+func (f *DecisionFile) Sign(key jws.PrivateKey, signedAt time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
 		return errtag.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)
 	}
 
-	iat := at.Unix()
+	iat := signedAt.Unix()
 	if update := f.handedIn(); update != nil {
-		if err := checkAgreedTime(update, f.Policy, at); err != nil {
+		if err := checkAgreedTime(update, f.Policy, signedAt); err != nil {
 			return err
 		}
 		iat = update.Iat

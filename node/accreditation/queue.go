@@ -106,9 +106,9 @@ func (e *Entry) Warnings() (all []string) {
 	return all
 }
 
-// ListOrganisations returns all organisations of a registry, sorted by Since. It runs no checks. If progress is not nil, it is
+// ListOrganisations returns all organisations of a registry, sorted by Since. It runs no checks. If onProgress is not nil, it is
 // called after each page with the number of organisations read so far.
-func ListOrganisations(ctx context.Context, c *client.Client, progress func(count int)) (all []*Entry, _ error) {
+func ListOrganisations(ctx context.Context, c *client.Client, onProgress func(fetchedSoFar int)) (all []*Entry, _ error) {
 	for page, err := range c.OrganisationPages(ctx, wire.OrganisationQuery{}) {
 		if err != nil {
 			return nil, err
@@ -122,8 +122,8 @@ func ListOrganisations(ctx context.Context, c *client.Client, progress func(coun
 			all = append(all, e)
 		}
 
-		if progress != nil {
-			progress(len(all))
+		if onProgress != nil {
+			onProgress(len(all))
 		}
 	}
 

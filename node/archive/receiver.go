@@ -19,20 +19,20 @@ type ReceiveLimits struct {
 	Reserve uint64 // bytes that must stay free, if the file system reports free space
 }
 
-// Receive reads an archive from r until EOF, and unpacks it to dir. That directory must not exist yet, but its parent must exist.
-// Only one receiver at a time may work on a dir.
+// Receive reads an archive from r until EOF, and unpacks it to targetDir. That directory must not exist yet, but its parent must
+// exist. Only one receiver at a time may work on a directory.
 //
-// When Receive returns nil, dir is complete and synced. After an error, dir does not exist. After a crash, dir is complete or
-// does not exist. Receive unpacks the files in dir + ".partial", and renames that directory at the end. If a crash leaves the
-// partial directory behind, the next Receive to dir removes it.
+// When Receive returns nil, targetDir is complete and synced. After an error, it does not exist. After a crash, it is complete or
+// does not exist. Receive unpacks the files in targetDir + ".partial", and renames that directory at the end. If a crash leaves
+// the partial directory behind, the next Receive to targetDir removes it.
 //
 // The callback "progress" may be nil. It is called after about every MiB, with the number of bytes done and the size of the
 // archive.
 //
 // The error is a *DamagedError if the stream is not a valid archive. Any other error wraps the error of r or of the disk, or says
 // that the limits were exceeded.
-func Receive(fs vfs.FS, r io.Reader, dir string, limit ReceiveLimits, progress func(done, total int64)) (Header, error) {
-	rec := NewReceiver(fs, dir, limit, progress)
+func Receive(fs vfs.FS, r io.Reader, targetDir string, limit ReceiveLimits, progress func(doneBytes, totalBytes int64)) (Header, error) {
+	rec := NewReceiver(fs, targetDir, limit, progress)
 	// The wrapper hides r's WriteTo method, so that CopyBuffer uses the buffer.
 	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk))
 	if err != nil {
@@ -83,11 +83,11 @@ type Receiver struct {
 	closed bool // finished or aborted
 }
 
-// NewReceiver returns a Receiver that unpacks to dir. See Receive for the arguments. Nothing is written
+// NewReceiver returns a Receiver that unpacks to targetDir. See Receive for the arguments. Nothing is written
 // before Write.
-func NewReceiver(fs vfs.FS, dir string, limit ReceiveLimits, progress func(done, total int64)) *Receiver {
+func NewReceiver(fs vfs.FS, targetDir string, limit ReceiveLimits, progress func(doneBytes, totalBytes int64)) *Receiver {
 	r := &Receiver{
-		fs: fs, dir: dir, tempDir: dir + ".partial", limit: limit, progress: progress,
+		fs: fs, dir: targetDir, tempDir: targetDir + ".partial", limit: limit, progress: progress,
 		archiveHash: sha256.New(), fileHash: sha256.New(),
 	}
 	if r.progress == nil {

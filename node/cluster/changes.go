@@ -19,7 +19,7 @@ import (
 )
 
 // WriteChangeFile writes a change file (node/archive) to w. The file holds the applied Raft entries that follow afterIndex. The
-// argument "term" is the Raft term at afterIndex, or 0 if the caller does not know the term. If afterIndex is 0, the file has no
+// argument termAtIndex is the Raft term at afterIndex, or 0 if the caller does not know the term. If afterIndex is 0, the file has no
 // entries, and only reports this node's applied index.
 //
 // WriteChangeFile neither reads nor flushes the state's rows, and does not block compaction of the Raft log. If the node cannot
@@ -27,7 +27,7 @@ import (
 //
 // If WriteChangeFile rejects the request, it does so before writing anything. The error's kind is NotFound if the Raft log does
 // not continue from the given index and term. The caller then needs a full backup.
-func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, afterIndex, term uint64) error {
+func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, afterIndex, termAtIndex uint64) error {
 	if err := c.backupCheck.allowBackup(); err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (c *Cluster) WriteChangeFile(ctx context.Context, w io.Writer, afterIndex, 
 
 	if afterIndex > 0 {
 		h.After = afterIndex
-		if err := c.checkLogContinues(ctx, h, term); err != nil {
+		if err := c.checkLogContinues(ctx, h, termAtIndex); err != nil {
 			return err
 		}
 	}

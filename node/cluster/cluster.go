@@ -100,8 +100,8 @@ func (c *Cluster) AppliedIndex() uint64 { return c.machine.AppliedIndex() }
 //
 // The error has a registry kind. The kind Unavailable means that the write is not confirmed, and its outcome may be unknown. The
 // caller can safely retry, here or at another node. Error.RetryAfter says when to retry.
-func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
-	result, err := c.writes.submit(ctx, c.writes.signedSubmission(o))
+func (c *Cluster) Submit(ctx context.Context, signedObject registry.Signed) (state.Result, error) {
+	result, err := c.writes.submit(ctx, c.writes.signedSubmission(signedObject))
 	return result, c.withNetworkCause(err)
 }
 
@@ -148,8 +148,8 @@ func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshne
 // A new voter first catches up as a nonvoter, because a lagging voter would count towards the quorum. AddMember returns when the
 // new node votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still
 // promoted later. A replica never votes, so AddMember returns as soon as the replica serves reads.
-func (c *Cluster) AddMember(ctx context.Context, p peerrpc.Peer, asReplica bool) error {
-	return c.changer.Join(ctx, p, asReplica)
+func (c *Cluster) AddMember(ctx context.Context, member peerrpc.Peer, asReplica bool) error {
+	return c.changer.Join(ctx, member, asReplica)
 }
 
 // Remove takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when less than a majority
@@ -252,17 +252,17 @@ func (c *Cluster) WitnessFailure(witnessName string) error {
 // OverruleObjection dismisses a witness's objection. The other voters are informed before the registry's log is signed again.
 // OverruleObjection returns the errors of logsigner.ObjectionStore.Overrule.
 //
-// If witness is the special name wire.OverruleBackups, the call instead lifts the hold that CheckNotBehindBackups reports.
+// If witnessName is the special name wire.OverruleBackups, the call instead lifts the hold that CheckNotBehindBackups reports.
 // Lifting the hold affects only this node, and needs no leader.
-func (c *Cluster) OverruleObjection(witness string) error {
+func (c *Cluster) OverruleObjection(witnessName string) error {
 	release, err := c.life.KeepStateStoreOpen()
 	if err != nil {
 		return err
 	}
 	defer release()
 
-	if witness == wire.OverruleBackups && c.backupCheck.isBehind() {
+	if witnessName == wire.OverruleBackups && c.backupCheck.isBehind() {
 		return c.overruleBackups()
 	}
-	return c.objections.Overrule(witness)
+	return c.objections.Overrule(witnessName)
 }

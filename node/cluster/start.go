@@ -73,7 +73,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	return c
 }
 
-// Open starts the node on the Raft log in cfg.Dir and the state st. It returns once Raft is running. CheckStalenessWithinLimit then
+// Open starts the node on the Raft log in cfg.Dir and the state store. It returns once Raft is running. CheckStalenessWithinLimit then
 // reports when the node can serve bounded reads.
 //
 // If there is no Raft log yet and cfg.Net is nil, the node becomes the only voter of a new cluster. If cfg.Net is set, Open waits
@@ -81,9 +81,9 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 // cfg.OnWait with the reason for the wait. If the Raft log and the state do not belong together, Open returns an error that says
 // why, and what to do. ctx bounds only the startup.
 //
-// stateDir is the directory of st. If a snapshot from another node is installed in stateDir, the Done channel is closed and Err
+// stateDir is the directory of store. If a snapshot from another node is installed in stateDir, the Done channel is closed and Err
 // returns fsm.ErrStateReplaced. The caller must then close the Cluster and the Store, and open both again.
-func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, log *slog.Logger) (*Cluster, error) {
+func Open(ctx context.Context, cfg Config, store *state.Store, stateDir *fsm.Dir, log *slog.Logger) (*Cluster, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -100,7 +100,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 		return nil, err
 	}
 
-	watch, err := clock.NewMonitor(cfg.Dir, cfg.Name, cfg.Clock, st.LastEntryTime)
+	watch, err := clock.NewMonitor(cfg.Dir, cfg.Name, cfg.Clock, store.LastEntryTime)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +108,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	watch.Event = cfg.event
 
 	life := lifecycle.New()
-	data, err := startup.OpenNodeStorage(cfg.startupConfig(), st, stateDir, life.Fail)
+	data, err := startup.OpenNodeStorage(cfg.startupConfig(), store, stateDir, life.Fail)
 	if err != nil {
 		return nil, err
 	}

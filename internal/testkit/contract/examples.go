@@ -13,16 +13,16 @@ type BodySpec struct {
 	Examples  map[string]any // example values, by name
 }
 
-// RequestAndResponseBodies returns the request and response bodies of the operations for which "include" returns true. That
+// RequestAndResponseBodies returns the request and response bodies of the operations for which includeOperation returns true. That
 // function receives the OpenAPI operation object.
-func (c *OpenAPISpec) RequestAndResponseBodies(include func(operation map[string]any) bool) []BodySpec {
+func (c *OpenAPISpec) RequestAndResponseBodies(includeOperation func(operation map[string]any) bool) []BodySpec {
 	bodies := map[string]BodySpec{}
 	paths, _ := c.ResolveJSONPointer("#/paths")
 	for path, item := range paths {
 		for method := range item.(map[string]any) {
 			pointer := "#/paths" + member(path) + member(method)
 			operation, _ := c.ResolveJSONPointer(pointer)
-			if operation == nil || !include(operation) { // skip "parameters", which is not an operation
+			if operation == nil || !includeOperation(operation) { // skip "parameters", which is not an operation
 				continue
 			}
 

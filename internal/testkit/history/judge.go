@@ -17,17 +17,17 @@ type Result struct {
 
 // CheckConsistency checks the linearizability and freshness of one passport's history. All calls in the history must have ended. The timeout
 // limits the search for a linearization; 0 means no limit.
-func CheckConsistency(s *PassportHistory, timeout time.Duration) Result {
+func CheckConsistency(history *PassportHistory, searchTimeout time.Duration) Result {
 	var v Result
-	ops := s.operations()
-	switch porcupine.CheckOperationsTimeout(model, ops, timeout) {
+	ops := history.operations()
+	switch porcupine.CheckOperationsTimeout(model, ops, searchTimeout) {
 	case porcupine.Unknown:
 		v.Undecided = true
 	case porcupine.Illegal:
-		kind := classify(ops, timeout)
-		v.Violations = append(v.Violations, Violation{kind, s.ID, fmt.Sprintf("%d calls have no linearization", len(ops))})
+		kind := classify(ops, searchTimeout)
+		v.Violations = append(v.Violations, Violation{kind, history.ID, fmt.Sprintf("%d calls have no linearization", len(ops))})
 	}
-	v.Violations = append(v.Violations, freshness(s)...)
+	v.Violations = append(v.Violations, freshness(history)...)
 	return v
 }
 
@@ -47,7 +47,7 @@ func classify(ops []porcupine.Operation, timeout time.Duration) ViolationKind {
 }
 
 // WriteHTML writes an HTML page that plots a passport's calls over time, with their longest partial linearizations.
-func WriteHTML(s *PassportHistory, timeout time.Duration, w io.Writer) error {
-	_, info := porcupine.CheckOperationsVerbose(model, s.operations(), timeout)
+func WriteHTML(history *PassportHistory, searchTimeout time.Duration, w io.Writer) error {
+	_, info := porcupine.CheckOperationsVerbose(model, history.operations(), searchTimeout)
 	return porcupine.Visualize(model, info, w)
 }

@@ -15,15 +15,15 @@ type LogPositionChecker struct {
 
 // AddAndCheck records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
 // one.
-func (l *LogPositionChecker) AddAndCheck(s *PassportHistory) []Violation {
+func (l *LogPositionChecker) AddAndCheck(history *PassportHistory) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}
 	}
 
 	var found []Violation
-	for i := range s.Events {
-		e := &s.Events[i]
+	for i := range history.Events {
+		e := &history.Events[i]
 		if e.Outcome != OK {
 			continue
 		}
@@ -32,7 +32,7 @@ func (l *LogPositionChecker) AddAndCheck(s *PassportHistory) []Violation {
 			op = e.Head
 		}
 		if v, ok := l.enter(op, e.Position); !ok {
-			found = append(found, Violation{PositionConflict, s.ID, v})
+			found = append(found, Violation{PositionConflict, history.ID, v})
 		}
 	}
 	return found

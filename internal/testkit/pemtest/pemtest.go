@@ -16,13 +16,13 @@ import (
 
 // WriteCertificate writes a self-signed certificate for localhost, and its key. The files' modification time is derived from the
 // serial number, so two pairs have different times even if they are written at the same moment.
-func WriteCertificate(t *testing.T, certFile, keyFile string, serial int64) {
+func WriteCertificate(t *testing.T, certFile, keyFile string, serialNumber int64) {
 	t.Helper()
-	WriteCertificateExpiringAt(t, certFile, keyFile, serial, time.Now().Add(time.Hour))
+	WriteCertificateExpiringAt(t, certFile, keyFile, serialNumber, time.Now().Add(time.Hour))
 }
 
 // WriteCertificateExpiringAt is like WriteCertificate, but the certificate is valid for the two hours before expiry.
-func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial int64, expiry time.Time) {
+func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serialNumber int64, expiry time.Time) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -30,7 +30,7 @@ func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial i
 	}
 
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: "localhost"}, DNSNames: []string{"localhost"},
+		SerialNumber: big.NewInt(serialNumber), Subject: pkix.Name{CommonName: "localhost"}, DNSNames: []string{"localhost"},
 		NotBefore: expiry.Add(-2 * time.Hour), NotAfter: expiry, IsCA: true, BasicConstraintsValid: true,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -46,7 +46,7 @@ func WriteCertificateExpiringAt(t *testing.T, certFile, keyFile string, serial i
 		if err := os.WriteFile(path, pem.EncodeToMemory(block), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		at := time.Unix(1_700_000_000+serial, 0)
+		at := time.Unix(1_700_000_000+serialNumber, 0)
 		if err := os.Chtimes(path, at, at); err != nil {
 			t.Fatal(err)
 		}

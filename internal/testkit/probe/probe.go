@@ -42,10 +42,10 @@ func Get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
 
 // SumMetric sums the matching samples in a Prometheus text page. A sample matches if its line begins with namePrefix and contains
 // all the given substrings. The second result reports whether any sample matched.
-func SumMetric(metricsPage []byte, namePrefix string, substrings ...string) (sum float64, found bool) {
+func SumMetric(metricsPage []byte, namePrefix string, requiredSubstrings ...string) (sum float64, found bool) {
 	for line := range strings.Lines(string(metricsPage)) {
 		lacks := func(text string) bool { return !strings.Contains(line, text) }
-		if !strings.HasPrefix(line, namePrefix) || slices.ContainsFunc(substrings, lacks) {
+		if !strings.HasPrefix(line, namePrefix) || slices.ContainsFunc(requiredSubstrings, lacks) {
 			continue
 		}
 

@@ -16,9 +16,9 @@ import (
 //
 // BuildDcann uses "go run", because Go caches the linked binary for "go run" but not for "go build". Each variant is thus linked
 // only once for all processes, and each caller gets a copy of the cached binary.
-func BuildDcann(ctx context.Context, outputPath, buildTags string, flags ...string) error {
+func BuildDcann(ctx context.Context, outputPath, buildTags string, buildFlags ...string) error {
 	const dcann = "github.com/dcann/dcann/cmd/dcann"
-	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", buildTags}, flags, []string{"-exec", "cp", dcann, outputPath})
+	args := slices.Concat([]string{"run", "-ldflags=-w", "-tags", buildTags}, buildFlags, []string{"-exec", "cp", dcann, outputPath})
 	_, err := ExecOutput(ctx, exec.Command("go", args...))
 	return err
 }

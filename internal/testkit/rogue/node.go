@@ -69,10 +69,10 @@ func (v Snapshot) bundles(r *http.Request) []byte {
 }
 
 // WriteProblem responds with a problem document of the given kind.
-func WriteProblem(w http.ResponseWriter, kind registry.Kind) {
+func WriteProblem(w http.ResponseWriter, errorKind registry.Kind) {
 	w.Header().Set("Content-Type", wire.TypeProblem)
-	w.WriteHeader(wire.StatusOf(kind))
-	_, _ = w.Write(Must(wire.Encode(wire.ProblemOf(registry.Errorf(kind, "this node does not have that")))))
+	w.WriteHeader(wire.StatusOf(errorKind))
+	_, _ = w.Write(Must(wire.Encode(wire.ProblemOf(registry.Errorf(errorKind, "this node does not have that")))))
 }
 
 // Node is a loopback HTTP server whose handler a test can replace at any time. It is safe for concurrent use.
@@ -105,6 +105,6 @@ func (n *Node) SetHandler(h http.Handler) { n.shown.Store(&h) }
 func (n *Node) SetHandlerFunc(f http.HandlerFunc) { n.SetHandler(f) }
 
 // RejectAllRequests makes the node reject all further requests with an error of this kind.
-func (n *Node) RejectAllRequests(kind registry.Kind) {
-	n.SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { WriteProblem(w, kind) })
+func (n *Node) RejectAllRequests(errorKind registry.Kind) {
+	n.SetHandlerFunc(func(w http.ResponseWriter, _ *http.Request) { WriteProblem(w, errorKind) })
 }

@@ -51,12 +51,12 @@ func (r *Registry) UpdateOrDeactivate(id registry.ID, record *registry.Record) {
 	r.operate(merkle.TypeUpdate, registry.Content{Act: registry.Update, ID: id, Record: record})
 }
 
-// SignAndAppendOperation signs an "update", "recover" or "deactivate" operation with the key, and appends it to the log. It sets c.Prev and
-// c.Seq. It also sets c.Iat if that is 0.
-func (r *Registry) SignAndAppendOperation(key jws.PrivateKey, c registry.Content) {
+// SignAndAppendOperation signs an "update", "recover" or "deactivate" operation with the key, and appends it to the log. It sets
+// content.Prev and content.Seq. It also sets content.Iat if that is 0.
+func (r *Registry) SignAndAppendOperation(key jws.PrivateKey, content registry.Content) {
 	types := map[registry.Act]merkle.LeafType{registry.Update: merkle.TypeUpdate, registry.Recover: merkle.TypeRecover,
 		registry.Deactivate: merkle.TypeDeactivate}
-	r.operateBy(key, types[c.Act], c)
+	r.operateBy(key, types[content.Act], content)
 }
 
 // HeadOperation returns the last operation of a record.
@@ -65,10 +65,10 @@ func (r *Registry) HeadOperation(id registry.ID) *registry.Operation {
 }
 
 // Accredit sets an organisation's status, with a signed statement that refers to the organisation's newest operation.
-func (r *Registry) Accredit(id registry.ID, status registry.OrgStatus, epoch uint64) {
+func (r *Registry) Accredit(orgID registry.ID, status registry.OrgStatus, epoch uint64) {
 	t := map[registry.OrgStatus]merkle.LeafType{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
 		registry.OrgRevoked: merkle.TypeRevoked}[status]
-	r.accredit(t, id, status, epoch)
+	r.accredit(t, orgID, status, epoch)
 }
 
 func (r *Registry) accredit(t merkle.LeafType, id registry.ID, status registry.OrgStatus, epoch uint64) {

@@ -140,13 +140,13 @@ func (r *Registry) passport() *registry.Record {
 }
 
 // AppendLeaf adds a leaf to the log and to the map, without checking any rule. It returns the leaf's salt.
-func (r *Registry) AppendLeaf(t merkle.LeafType, k merkle.Key, seq uint64, statement string) (salt proof.Bytes32) {
+func (r *Registry) AppendLeaf(leafType merkle.LeafType, subjectKey merkle.Key, seq uint64, statement string) (salt proof.Bytes32) {
 	rand.Read(salt[:])
-	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], statement...))))
-	s := r.subjects[k]
+	leaf := Must(merkle.NewLeaf(leafType, subjectKey, seq, int64(r.now), sha256.Sum256(append(salt[:], statement...))))
+	s := r.subjects[subjectKey]
 	s.before, s.opening = s.opening, s.opening.AfterLeaf(leaf)
 	r.leaves = append(r.leaves, leaf)
-	r.subjects[k] = s
+	r.subjects[subjectKey] = s
 	return salt
 }
 
@@ -230,9 +230,9 @@ func (r *Registry) AppendZoneVersion(z registry.ZoneVersion) {
 	r.enter(merkle.TypeZone, merkle.ZoneKey(), r.subjects[merkle.ZoneKey()].opening.Count, z.Text())
 }
 
-// AppendFillerLeaves appends leaves for n filler passports, which no test looks up.
-func (r *Registry) AppendFillerLeaves(n int) {
-	for range n {
+// AppendFillerLeaves appends leaves for the given number of filler passports, which no test looks up.
+func (r *Registry) AppendFillerLeaves(count int) {
+	for range count {
 		r.AppendLeaf(merkle.TypeCreate, merkle.RecordKey(rand.Text()), 0, "")
 	}
 }

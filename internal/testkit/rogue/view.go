@@ -80,10 +80,10 @@ func (v Snapshot) Tile(t merkle.Tile) ([]byte, error) {
 }
 
 // WitnessRequest returns the add-checkpoint request for a witness that last cosigned the log at the given size.
-func (v Snapshot) WitnessRequest(oldSize int64) wire.AddCheckpoint {
-	// Prefix fails if oldSize is 0 or exceeds the log's size. In both cases, the request has no proof.
-	p, _ := v.Prefix(oldSize, v)
-	return wire.AddCheckpoint{Old: oldSize, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
+func (v Snapshot) WitnessRequest(cosignedSize int64) wire.AddCheckpoint {
+	// Prefix fails if cosignedSize is 0 or exceeds the log's size. In both cases, the request has no proof.
+	p, _ := v.Prefix(cosignedSize, v)
+	return wire.AddCheckpoint{Old: cosignedSize, ConsistencyProof: p.ConsistencyProof, Checkpoint: v.Note}
 }
 
 // FetchCosignature requests a cosignature from the witness at witnessURL, and appends it to the checkpoint's note.

@@ -38,11 +38,11 @@ func (s *Site) GetOrPostForm(jar http.CookieJar, address string, form url.Values
 }
 
 // FormField returns the value of the named form field in an HTML page.
-func (s *Site) FormField(pageHTML, name string) string {
+func (s *Site) FormField(pageHTML, fieldName string) string {
 	s.T.Helper()
-	m := regexp.MustCompile(`name="` + name + `" value="([^"]*)"`).FindStringSubmatch(pageHTML)
+	m := regexp.MustCompile(`name="` + fieldName + `" value="([^"]*)"`).FindStringSubmatch(pageHTML)
 	if m == nil {
-		s.T.Fatalf("the page has no field %s:\n%s", name, pageHTML)
+		s.T.Fatalf("the page has no field %s:\n%s", fieldName, pageHTML)
 	}
 	return m[1]
 }

@@ -25,7 +25,7 @@ func (s *Site) DecodeJSONValues(text string) (values []any) {
 // ExpectJSONSuperset fails the test unless the JSON value "after" contains everything in "before". Objects may gain members. The
 // JSON-LD context is ignored, because it comes from the program and not from stored data. If a strand in "before" has a single
 // "endpoint", the same strand in "after" must list that URL among its "endpoints".
-func (s *Site) ExpectJSONSuperset(path string, before, after any) {
+func (s *Site) ExpectJSONSuperset(jsonPath string, before, after any) {
 	s.T.Helper()
 	switch was := before.(type) {
 	case map[string]any:
@@ -34,9 +34,9 @@ func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 				switch {
 				case name == "@context":
 				case name == "endpoint" && is["endpoints"] != nil:
-					s.ExpectJSONSuperset(path+" endpoints", asArray(was[name]), is["endpoints"])
+					s.ExpectJSONSuperset(jsonPath+" endpoints", asArray(was[name]), is["endpoints"])
 				default:
-					s.ExpectJSONSuperset(path+" "+name, was[name], is[name])
+					s.ExpectJSONSuperset(jsonPath+" "+name, was[name], is[name])
 				}
 			}
 			return
@@ -44,7 +44,7 @@ func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 	case []any:
 		if is, ok := after.([]any); ok && len(is) == len(was) {
 			for i := range was {
-				s.ExpectJSONSuperset(fmt.Sprint(path, " ", i), was[i], is[i])
+				s.ExpectJSONSuperset(fmt.Sprint(jsonPath, " ", i), was[i], is[i])
 			}
 			return
 		}
@@ -53,7 +53,7 @@ func (s *Site) ExpectJSONSuperset(path string, before, after any) {
 			return
 		}
 	}
-	s.T.Errorf("%s: got %v, want %v as before", path, after, before)
+	s.T.Errorf("%s: got %v, want %v as before", jsonPath, after, before)
 }
 
 // asArray returns a JSON array unchanged, and wraps any other value in an array.

@@ -12,10 +12,10 @@ import (
 
 // InitCluster writes a registry's configuration into a directory named after its country, and returns the URLs of its nodes n1,
 // n2 and so on. The recovery window is one second, so that tests can erase and move passports.
-func (s *Site) InitCluster(country string, nodes int) (urls []string) {
+func (s *Site) InitCluster(country string, nodeCount int) (urls []string) {
 	s.T.Helper()
 	line := fmt.Sprintf("cluster init --dir %s --country %[1]s --log-host %[1]s.example --recovery-window 1s", country)
-	for i := range nodes {
+	for i := range nodeCount {
 		public := s.FreeAddress()
 		line += fmt.Sprintf(" --node n%d=%s,%s", i+1, s.FreeAddress(), public)
 		urls = append(urls, "http://"+public)
@@ -27,9 +27,9 @@ func (s *Site) InitCluster(country string, nodes int) (urls []string) {
 }
 
 // StartNode starts a node, such as xa/n1.
-func (s *Site) StartNode(node string) {
+func (s *Site) StartNode(nodeDir string) {
 	s.T.Helper()
-	s.StartServer(node, "serve --config %s/node.yaml --min-free 32MiB", node)
+	s.StartServer(nodeDir, "serve --config %s/node.yaml --min-free 32MiB", nodeDir)
 }
 
 // StartSingleNode bootstraps a one-node registry for the country xa, starts it, and directs all commands to it.
@@ -75,9 +75,9 @@ func (s *Site) RegisterOrg(name, flagsFormat string, args ...any) (id string) {
 }
 
 // Accredit makes an organisation active.
-func (s *Site) Accredit(id string) {
+func (s *Site) Accredit(orgID string) {
 	s.T.Helper()
-	s.Run("org status --accreditation-key %s --status active %s", s.Accreditation, id)
+	s.Run("org status --accreditation-key %s --status active %s", s.Accreditation, orgID)
 }
 
 // RegisterProvider registers and accredits a provider.
@@ -111,15 +111,15 @@ func (s *Site) ClusterStatus() (o wire.Overview, err error) {
 }
 
 // AwaitHealthy waits until all nodes are ready, and n1 reports them as healthy voters.
-func (s *Site) AwaitHealthy(urls []string) {
+func (s *Site) AwaitHealthy(nodeURLs []string) {
 	s.T.Helper()
-	for _, url := range urls {
+	for _, url := range nodeURLs {
 		s.AwaitResponseContaining(url+"/readyz", "")
 	}
 	s.RetryUntilOK(func() error {
 		o, err := s.ClusterStatus()
-		if len(o.Nodes) != len(urls) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
-			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(urls))
+		if len(o.Nodes) != len(nodeURLs) || slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return !n.Healthy || !n.Voter }) {
+			return fmt.Errorf("%+v, %v: expected %d healthy voters", o, err, len(nodeURLs))
 		}
 		return err
 	})
@@ -127,10 +127,10 @@ func (s *Site) AwaitHealthy(urls []string) {
 
 // TryMakeLeader returns nil if the named node is the leader. Otherwise it requests a leadership transfer and returns an error, so
 // that the caller can poll.
-func (s *Site) TryMakeLeader(name string) error {
-	if o, err := s.ClusterStatus(); err != nil || o.Leader == name {
+func (s *Site) TryMakeLeader(nodeName string) error {
+	if o, err := s.ClusterStatus(); err != nil || o.Leader == nodeName {
 		return err
 	}
-	_, err := s.TryRun("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", name)
-	return errors.Join(fmt.Errorf("%s does not lead", name), err)
+	_, err := s.TryRun("cluster transfer --admin unix:xa/n1/data/admin.sock --to %s", nodeName)
+	return errors.Join(fmt.Errorf("%s does not lead", nodeName), err)
 }

@@ -122,7 +122,7 @@ func (s *Site) Must(err error) {
 }
 
 // Path returns the path of a file in the site's directory.
-func (s *Site) Path(name string) string { return filepath.Join(s.Dir, name) }
+func (s *Site) Path(fileName string) string { return filepath.Join(s.Dir, fileName) }
 
 // WriteFile writes a text and a newline to a file.
 func (s *Site) WriteFile(name, text string) {
@@ -131,9 +131,9 @@ func (s *Site) WriteFile(name, text string) {
 }
 
 // Read returns a file's content, without leading and trailing white space.
-func (s *Site) Read(name string) string {
+func (s *Site) Read(fileName string) string {
 	s.T.Helper()
-	text, err := os.ReadFile(s.Path(name))
+	text, err := os.ReadFile(s.Path(fileName))
 	s.Must(err)
 	return strings.TrimSpace(string(text))
 }
@@ -169,10 +169,10 @@ func (s *Site) Run(commandFormat string, args ...any) string {
 }
 
 // ExpectOutput runs a command that must succeed and print the wanted text.
-func (s *Site) ExpectOutput(want, commandFormat string, args ...any) {
+func (s *Site) ExpectOutput(wantText, commandFormat string, args ...any) {
 	s.T.Helper()
-	if out := s.Run(commandFormat, args...); !strings.Contains(out, want) {
-		s.T.Errorf("dcann %s printed\n%s\nexpected %q", fmt.Sprintf(commandFormat, args...), out, want)
+	if out := s.Run(commandFormat, args...); !strings.Contains(out, wantText) {
+		s.T.Errorf("dcann %s printed\n%s\nexpected %q", fmt.Sprintf(commandFormat, args...), out, wantText)
 	}
 }
 
@@ -204,12 +204,12 @@ func (s *Site) RetryUntilOK(check func() error) {
 }
 
 // AwaitResponseContaining polls url until it responds with 200 and a body that contains the wanted text. It returns that body.
-func (s *Site) AwaitResponseContaining(url, want string) (body string) {
+func (s *Site) AwaitResponseContaining(url, wantText string) (body string) {
 	s.T.Helper()
 	s.RetryUntilOK(func() (err error) {
 		var status int
-		if status, body, err = Get(url); err == nil && (status != http.StatusOK || !strings.Contains(body, want)) {
-			err = fmt.Errorf("%s: %d %s: expected 200 and %q", url, status, body, want)
+		if status, body, err = Get(url); err == nil && (status != http.StatusOK || !strings.Contains(body, wantText)) {
+			err = fmt.Errorf("%s: %d %s: expected 200 and %q", url, status, body, wantText)
 		}
 		return err
 	})

@@ -54,8 +54,8 @@ type rival struct {
 
 // ShortenTimeoutIfLeaderIsGone makes Raft time out early on a leader whose process seems to be gone. Its argument is the name of
 // this node's current leader, or "" if there is none. Call it periodically.
-func (e *EarlyElection) ShortenTimeoutIfLeaderIsGone(leader string) {
-	gone := e.isGone(leader)
+func (e *EarlyElection) ShortenTimeoutIfLeaderIsGone(leaderName string) {
+	gone := e.isGone(leaderName)
 	if gone == e.leaderGone {
 		return
 	}
@@ -110,16 +110,16 @@ func (e *EarlyElection) campaignAgainst(member raft.ServerID, term uint64) (*cam
 // timeout. During a campaign, RequestPreVote retries as soon as the voter sends its own pre-vote request, which shows that the
 // voter has timed out. An unhealthy voter sends no such request. RequestPreVote therefore also retries once after a pause, which
 // is longer than the heartbeat interval.
-func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, send func() (bool, error)) (granted bool, err error) {
+func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, sendPreVote func() (bool, error)) (granted bool, err error) {
 	c, ok := e.campaignAgainst(voter, term)
 	if !ok {
-		return send()
+		return sendPreVote()
 	}
 
 	leaderless := c.rivals[voter].leaderless
 	pause := time.After(e.ElectionTimeout / 4)
 	for {
-		granted, err = send()
+		granted, err = sendPreVote()
 		if errors.Is(c.ctx.Err(), context.Canceled) {
 			return false, err // this node has withdrawn
 		}

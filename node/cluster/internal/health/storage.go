@@ -39,10 +39,10 @@ type StorageCheck struct {
 
 // Run periodically measures the free space and probes the disk, until the node closes. A standalone node skips the probe, because
 // it has no successor to hand over to, and its real writes reveal any fault.
-func (s *StorageCheck) Run(standalone bool) {
+func (s *StorageCheck) Run(isStandaloneNode bool) {
 	probe := func() error {
 		s.Space.refresh()
-		if standalone {
+		if isStandaloneNode {
 			return nil
 		}
 		return s.Space.disk.Probe(s.Space.dir)
@@ -167,8 +167,8 @@ const refusalLasts = 15 * time.Second
 
 // CheckRoomForSnapshot returns an error if dir has no room for a snapshot of this size in addition to the current state. The node
 // then cannot catch up, so the error is also reported as a health fault.
-func (s *StorageCheck) CheckRoomForSnapshot(dir string, size uint64) error {
-	needed := size + fsm.SnapshotMinFreeBytes
+func (s *StorageCheck) CheckRoomForSnapshot(dir string, snapshotBytes uint64) error {
+	needed := snapshotBytes + fsm.SnapshotMinFreeBytes
 	free, err := s.Space.disk.Free(dir)
 	if err != nil || free >= needed {
 		s.refusal.Store(nil)

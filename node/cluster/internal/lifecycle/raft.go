@@ -50,12 +50,12 @@ func (r *Raft) LeaderName() string {
 func (r *Raft) Members() raft.Configuration { return r.GetConfiguration().Configuration() }
 
 // Reconfigure applies the callback to Raft's reloadable settings under a lock, so that concurrent changes are not lost.
-func (r *Raft) Reconfigure(change func(*raft.ReloadableConfig)) error {
+func (r *Raft) Reconfigure(editConfig func(*raft.ReloadableConfig)) error {
 	r.reloading.Lock()
 	defer r.reloading.Unlock()
 
 	config := r.ReloadableConfig()
-	change(&config)
+	editConfig(&config)
 	return r.ReloadConfig(config)
 }
 

@@ -11,11 +11,11 @@ type Stopwatch struct {
 	elapsed time.Duration
 }
 
-// UpdateElapsed returns the time since the first call of UpdateElapsed. Each interval between two calls adds at most maxGap to
+// UpdateElapsed returns the time since the first call of UpdateElapsed. Each interval between two calls adds at most maxIncrement to
 // that time.
-func (s *Stopwatch) UpdateElapsed(now time.Time, maxGap time.Duration) time.Duration {
+func (s *Stopwatch) UpdateElapsed(now time.Time, maxIncrement time.Duration) time.Duration {
 	if s.Running() {
-		s.elapsed += min(now.Sub(s.lastLap), maxGap)
+		s.elapsed += min(now.Sub(s.lastLap), maxIncrement)
 	}
 	s.lastLap = now
 	return s.elapsed

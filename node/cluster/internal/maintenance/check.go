@@ -19,7 +19,7 @@ type ComparisonRequest struct {
 }
 
 // RequestComparison makes the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
-func (c *StateComparer) RequestComparison(ctx context.Context, alsoCheckDisks bool) (wire.CheckReport, error) {
+func (c *StateComparer) RequestComparison(ctx context.Context, verifyAllRows bool) (wire.CheckReport, error) {
 	release, err := c.Life.KeepStateStoreOpen()
 	if err != nil {
 		return wire.CheckReport{}, err
@@ -30,7 +30,7 @@ func (c *StateComparer) RequestComparison(ctx context.Context, alsoCheckDisks bo
 
 	var result wire.CheckReport
 	err = c.Leader.RetryUntilLeader(ctx, func() (err error) {
-		result, err = c.sendCheck(ctx, ComparisonRequest{Full: alsoCheckDisks})
+		result, err = c.sendCheck(ctx, ComparisonRequest{Full: verifyAllRows})
 		return err
 	})
 	return result, err
