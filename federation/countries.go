@@ -141,15 +141,15 @@ func (c Cosigner) Name() string {
 const MaxCountries = 4 << 20
 
 // ParseCountries reads and validates countries.json. The error's kind is Invalid.
-func ParseCountries(text []byte) (cs Countries, err error) {
-	if len(text) > MaxCountries {
-		return cs, invalid("countries.json has %d bytes: expected at most %d", len(text), MaxCountries)
+func ParseCountries(countriesJSON []byte) (cs Countries, err error) {
+	if len(countriesJSON) > MaxCountries {
+		return cs, invalid("countries.json has %d bytes: expected at most %d", len(countriesJSON), MaxCountries)
 	}
-	if err := formatversion.CheckJSON("countries.json", text, 1); err != nil {
+	if err := formatversion.CheckJSON("countries.json", countriesJSON, 1); err != nil {
 		return cs, invalid("%v", err)
 	}
 
-	if err := json.Unmarshal(text, &cs, json.RejectUnknownMembers(true)); err != nil {
+	if err := json.Unmarshal(countriesJSON, &cs, json.RejectUnknownMembers(true)); err != nil {
 		return cs, invalid("countries.json: %v", err)
 	}
 	return cs, cs.Validate()
@@ -165,12 +165,12 @@ func (cs Countries) Find(code registry.Country) *Country {
 	return &cs.Countries[i]
 }
 
-// Witnesses returns the countries whose cosignatures count towards the quorum on c's checkpoints.
-func (cs Countries) Witnesses(c *Country) (witnessCountries []*Country) {
+// Witnesses returns the countries whose cosignatures count towards the quorum on witnessedCountry's checkpoints.
+func (cs Countries) Witnesses(witnessedCountry *Country) (witnessCountries []*Country) {
 	for i := range cs.Countries {
 		w := &cs.Countries[i]
-		canWitness := w.Code != c.Code && w.Cosigner.Key != "" && w.Serves()
-		if canWitness && (len(c.WitnessedBy) == 0 || slices.Contains(c.WitnessedBy, w.Code)) {
+		canWitness := w.Code != witnessedCountry.Code && w.Cosigner.Key != "" && w.Serves()
+		if canWitness && (len(witnessedCountry.WitnessedBy) == 0 || slices.Contains(witnessedCountry.WitnessedBy, w.Code)) {
 			witnessCountries = append(witnessCountries, w)
 		}
 	}

@@ -96,9 +96,9 @@ func (d Dir) Open(_ context.Context, name string) (io.ReadCloser, error) {
 }
 
 // Lock takes the directory's file lock, and blocks while another process holds it. It creates a missing directory with
-// this mode.
-func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
-	if err := durable.MakeDir(string(d), mode); err != nil {
+// newDirMode.
+func (d Dir) Lock(newDirMode fs.FileMode) (unlock func(), err error) {
+	if err := durable.MakeDir(string(d), newDirMode); err != nil {
 		return nil, err
 	}
 

@@ -32,15 +32,15 @@ type LostEntries struct {
 	Entries map[registry.EntryType]int64
 }
 
-// FindLostEntries compares the audited log named by origin with the same country's previous log in the data directory. It reads
+// FindLostEntries compares the audited log named by logOrigin with the same country's previous log in the data directory. It reads
 // only the leaves after the two logs' common prefix, and does not block audits.
-func (a *Auditor) FindLostEntries(ctx context.Context, origin string) (LostEntries, error) {
-	former, err := formerLog(a.config.Data, origin)
+func (a *Auditor) FindLostEntries(ctx context.Context, logOrigin string) (LostEntries, error) {
+	former, err := formerLog(a.config.Data, logOrigin)
 	if err != nil || former.origin == "" {
 		return LostEntries{}, err
 	}
 
-	later, err := readStoredLog(witness.LogDir(filepath.Join(a.config.Data, wire.OriginHash(origin))))
+	later, err := readStoredLog(witness.LogDir(filepath.Join(a.config.Data, wire.OriginHash(logOrigin))))
 	if err != nil {
 		return LostEntries{}, err
 	}

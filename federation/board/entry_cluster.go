@@ -39,7 +39,7 @@ type NodeConfig struct {
 }
 
 // ReadNodeFunc reads the configuration file of a node.
-type ReadNodeFunc func(path string) (NodeConfig, error)
+type ReadNodeFunc func(configFile string) (NodeConfig, error)
 
 // CountryRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses
 // of its endpoints.

@@ -66,17 +66,17 @@ const clockSlack = time.Hour
 const MaxProposalSize = 2 * federation.MaxCountries
 
 // ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
-func ParseProposal(text []byte) (*Proposal, error) {
+func ParseProposal(proposalJSON []byte) (*Proposal, error) {
 	var parts struct {
 		Countries jsontext.Value `json:"countries"` // the format version of Countries also applies to the whole proposal
 	}
-	_ = json.Unmarshal(text, &parts) // the strict decoding below reports any error
+	_ = json.Unmarshal(proposalJSON, &parts) // the strict decoding below reports any error
 	if err := formatversion.CheckJSON("the proposal", parts.Countries, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
 
 	p := new(Proposal)
-	if err := json.Unmarshal(text, p, json.RejectUnknownMembers(true)); err != nil {
+	if err := json.Unmarshal(proposalJSON, p, json.RejectUnknownMembers(true)); err != nil {
 		return nil, invalid("the file is not a proposal from dcann zone propose: %v", err)
 	}
 	return p, nil

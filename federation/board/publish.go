@@ -52,20 +52,20 @@ var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it bac
 // Publish writes the files of a proposal that has enough signatures. It also writes a new snapshot and timestamp, signed with the
 // online key. If Publish is interrupted, call it again. It returns any error from Proposal.Check, or an error of kind Forbidden
 // for too few signatures or a wrong online key.
-func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time) error {
+func Publish(zoneDir federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
 	// whose name was mistyped.
-	if _, err := OpenPublishedZone(d, nil); err != nil && p.Version > 1 {
+	if _, err := OpenPublishedZone(zoneDir, nil); err != nil && p.Version > 1 {
 		return err
 	}
 
-	unlock, err := d.Lock(0o755)
+	unlock, err := zoneDir.Lock(0o755)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	base, err := OpenPublishedZone(d, nil)
+	base, err := OpenPublishedZone(zoneDir, nil)
 	if err != nil && !errors.Is(err, ErrNoZone) {
 		return err
 	}
@@ -84,7 +84,7 @@ func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time)
 	} else {
 		board = FromZone(base)
 	}
-	if err := keepPublished(d, signed); err != nil {
+	if err := keepPublished(zoneDir, signed); err != nil {
 		return err
 	}
 
@@ -95,7 +95,7 @@ func Publish(d federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time)
 	}
 
 	// The timestamp is written last, because clients find the new targets through it.
-	return d.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
+	return zoneDir.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
 // keepPublished protects the files that an interrupted Publish has already written to d, because clients may have fetched them.
@@ -172,26 +172,26 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 	return fileOf(name, m), nil
 }
 
-// RenewTimestamp keeps the zone in d fresh by signing a new snapshot and timestamp. It cannot change the zone's content.
+// RenewTimestamp keeps the zone in zoneDir fresh by signing a new snapshot and timestamp. It cannot change the zone's content.
 //
-// The follower must use d as its source, and keep its own copy of the zone in another directory. That copy records the newest
-// version. If d was restored from an old backup, the copy reveals the rollback, and RenewTimestamp refuses to sign the outdated
-// files. The error's kind is Unverifiable in that case, and Forbidden for a wrong online key.
-func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.Follower, onlineKey jws.Signer, now time.Time) error {
-	unlock, err := d.Lock(0o755)
+// The follower must use zoneDir as its source, and keep its own copy of the zone in another directory. That copy records the
+// newest version. If zoneDir was restored from an old backup, the copy reveals the rollback, and RenewTimestamp refuses to sign
+// the outdated files. The error's kind is Unverifiable in that case, and Forbidden for a wrong online key.
+func RenewTimestamp(ctx context.Context, zoneDir federation.Dir, follower *federation.Follower, onlineKey jws.Signer, now time.Time) error {
+	unlock, err := zoneDir.Lock(0o755)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 
-	z, err := OpenPublishedZone(d, nil)
+	z, err := OpenPublishedZone(zoneDir, nil)
 	loadErr := follower.Load()
 	if err := cmp.Or(err, loadErr); err != nil {
 		return err
 	}
 
 	if err := z.CheckBoardFollows(follower.Zone()); err != nil {
-		return fmt.Errorf("%s: %w: copy the newer files back from %s", d, err, follower.Dir())
+		return fmt.Errorf("%s: %w: copy the newer files back from %s", zoneDir, err, follower.Dir())
 	}
 
 	for _, r := range z.Roles[:2] { // root and targets
@@ -201,7 +201,7 @@ func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.
 	}
 
 	version := z.Version.Targets.Version
-	targets, err := federation.Read(ctx, d, federation.RoleFile(metadata.TARGETS, version))
+	targets, err := federation.Read(ctx, zoneDir, federation.RoleFile(metadata.TARGETS, version))
 	if err != nil {
 		return err
 	}
@@ -209,8 +209,8 @@ func RenewTimestamp(ctx context.Context, d federation.Dir, follower *federation.
 	if err != nil {
 		return err
 	}
-	if err := d.Write(fresh...); err != nil {
+	if err := zoneDir.Write(fresh...); err != nil {
 		return err
 	}
-	return follower.RefreshFrom(ctx, d) // verifies what was written, and remembers its version
+	return follower.RefreshFrom(ctx, zoneDir) // verifies what was written, and remembers its version
 }

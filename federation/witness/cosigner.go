@@ -27,7 +27,7 @@ type Cosigner struct {
 
 // NewCosigner returns a cosigner whose key has the given name. The name begins with the operator's host, as in
 // "witness.example/1". The error's kind is Invalid.
-func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
+func NewCosigner(keyName string, key jws.Signer) (*Cosigner, error) {
 	public := key.Public().Ed25519()
 	if public == nil {
 		return nil, registry.Errorf(registry.Invalid, "the signing key is for %s: expected Ed25519; "+
@@ -35,16 +35,16 @@ func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 	}
 
 	c := &Cosigner{key: key}
-	plain, err := note.NewEd25519VerifierKey(name, public)
+	plain, err := note.NewEd25519VerifierKey(keyName, public)
 	if err == nil {
 		c.text, err = formats.VKeyToCosignatureV1(plain)
 	}
 	if err == nil {
 		c.verifier, err = formats.NewVerifierForCosignatureV1(c.text)
 	}
-	if err != nil || !namePattern.MatchString(name) {
+	if err != nil || !namePattern.MatchString(keyName) {
 		return nil, registry.Errorf(registry.Invalid,
-			"name %.80q: expected a host name in lower case with an optional path, such as witness.example/1", name)
+			"name %.80q: expected a host name in lower case with an optional path, such as witness.example/1", keyName)
 	}
 	return c, nil
 }

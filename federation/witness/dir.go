@@ -23,7 +23,7 @@ func MakeLogDir(dataDir, logOrigin string) (LogDir, error) {
 	return LogDir(dir), durable.MakeDir(dir, 0o700)
 }
 
-func (d LogDir) FilePath(name string) string { return filepath.Join(string(d), name) }
+func (d LogDir) FilePath(fileName string) string { return filepath.Join(string(d), fileName) }
 
 // FindEvidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
 func (d LogDir) FindEvidence(claim audit.Claim) (path string, exists bool) {

@@ -51,7 +51,7 @@ var journalChangeName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)
 const extentLayout = "%d-%x-%d-%x-%d"
 
 // IsJournalChangeFile reports whether name has the form of a journal change file's name.
-func IsJournalChangeFile(name string) bool { return journalChangeName.MatchString(name) }
+func IsJournalChangeFile(fileName string) bool { return journalChangeName.MatchString(fileName) }
 
 // CompareJournalChangeFiles orders journal change files by time, and then by end offset.
 func CompareJournalChangeFiles(a, b JournalChangeFile) int {

@@ -55,7 +55,7 @@ func (ch *RestoreSelector) PlanRestore(ctx context.Context, seriesPrefix string,
 
 // ListExtraFilesInBackupDir returns the files in BackupDir that the given catalog lacks. The directory may have been lost in the
 // disaster, so a failure is only a warning.
-func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, known Catalog) Catalog {
+func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, alreadyListed Catalog) Catalog {
 	if ch.BackupDir == "" || ch.BackupDir == ch.Destination || ch.File != "" && ch.File != "-" && ch.BackupDir == ParentLocation(ch.File) {
 		return Catalog{}
 	}
@@ -73,7 +73,7 @@ func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, known 
 	}
 
 	sizes := map[string]int64{}
-	for _, f := range known.files {
+	for _, f := range alreadyListed.files {
 		sizes[f.Name] = f.Size
 	}
 	isGiven := func(f File) bool { return f.Size > 0 && sizes[f.Name] == f.Size }
@@ -141,11 +141,11 @@ type PlanSummary struct {
 }
 
 // Summarise describes a restore from b, one of the plan's backups. It warns about files that exist only as old object versions.
-func (p RestorePlan) Summarise(env Env, b Backup, until time.Time) PlanSummary {
+func (p RestorePlan) Summarise(env Env, b Backup, restoreUntil time.Time) PlanSummary {
 	o := PlanSummary{Timeline: p.Timeline.ID, Backup: b.Path(), RecoveryPoint: b.Time}
 	files := []File{b.File}
 
-	isPastUntil := func() bool { return !until.IsZero() && o.RecoveryPoint.After(until) }
+	isPastUntil := func() bool { return !restoreUntil.IsZero() && o.RecoveryPoint.After(restoreUntil) }
 
 	for _, f := range follow(b.Index, p.Changes) {
 		if isPastUntil() {
@@ -158,7 +158,7 @@ func (p RestorePlan) Summarise(env Env, b Backup, until time.Time) PlanSummary {
 		}
 	}
 	if isPastUntil() {
-		o.RecoveryPoint = until.UTC()
+		o.RecoveryPoint = restoreUntil.UTC()
 	}
 
 	env.WarnOfOldObjectVersions(files)

@@ -47,8 +47,8 @@ func (d Destination) MeasureStoredSize(writeContent func(io.Writer) error) (int6
 	return trial.size(), err
 }
 
-// Put stores the output of writeContent under name, and returns the file's path. A failure leaves no new file. The error is
+// Put stores the output of writeContent under fileName, and returns the file's path. A failure leaves no new file. The error is
 // fs.ErrExist if the name is taken.
-func (d Destination) Put(ctx context.Context, name string, writeContent func(io.Writer) error) (string, error) {
-	return d.job.store.path(name), d.job.put(ctx, "changes", name, writeContent)
+func (d Destination) Put(ctx context.Context, fileName string, writeContent func(io.Writer) error) (string, error) {
+	return d.job.store.path(fileName), d.job.put(ctx, "changes", fileName, writeContent)
 }

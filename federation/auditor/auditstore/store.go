@@ -123,23 +123,23 @@ type LeafCheckProgress struct {
 }
 
 // LeafCheckProgress returns the value last stored by SetLeafCheckProgress, or the zero value.
-func (s *Store) LeafCheckProgress() (r LeafCheckProgress, _ error) {
+func (s *Store) LeafCheckProgress() (progress LeafCheckProgress, _ error) {
 	value, err := s.db.get(recheckKey)
 	if err != nil || value == nil {
-		return r, err
+		return progress, err
 	}
-	if _, err := binary.Decode(value, binary.BigEndian, &r); err != nil {
-		return r, damaged("the position of its check is truncated")
+	if _, err := binary.Decode(value, binary.BigEndian, &progress); err != nil {
+		return progress, damaged("the position of its check is truncated")
 	}
-	return r, nil
+	return progress, nil
 }
 
-// SetLeafCheckProgress stores r. It becomes durable with the next flush.
-func (s *Store) SetLeafCheckProgress(r LeafCheckProgress) error {
+// SetLeafCheckProgress stores the progress. It becomes durable with the next flush.
+func (s *Store) SetLeafCheckProgress(progress LeafCheckProgress) error {
 	if err := s.db.open(); err != nil {
 		return err
 	}
-	value, _ := binary.Append(nil, binary.BigEndian, r) // fails only for a type without a fixed size
+	value, _ := binary.Append(nil, binary.BigEndian, progress) // fails only for a type without a fixed size
 	batch := s.db.db.NewBatch()
 	put(batch, recheckKey, value)
 	s.apply(batch)

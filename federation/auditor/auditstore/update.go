@@ -17,9 +17,9 @@ type Update struct {
 	batch  *pebble.Batch // holds the new hashes of changed buckets
 }
 
-// BeginUpdate starts an update that may edit the given subjects. It sorts the "keys" slice in place. The update uses about 2 KB
-// of memory per key. Any earlier update must have been committed or abandoned.
-func (s *Store) BeginUpdate(keys []merkle.Key) (*Update, error) {
+// BeginUpdate starts an update that may edit the given subjects. It sorts the slice in place. The update uses about 2 KB
+// of memory per subject. Any earlier update must have been committed or abandoned.
+func (s *Store) BeginUpdate(subjects []merkle.Key) (*Update, error) {
 	if err := s.db.resize(s.head.Subjects); err != nil {
 		return nil, err
 	}
@@ -30,17 +30,17 @@ func (s *Store) BeginUpdate(keys []merkle.Key) (*Update, error) {
 	defer it.Close()
 
 	u := &Update{top: s.top, batch: s.db.db.NewBatch()}
-	slices.SortFunc(keys, compareKeys)
-	for len(keys) > 0 {
-		first, last := s.top.BucketRange(keys[0])
+	slices.SortFunc(subjects, compareKeys)
+	for len(subjects) > 0 {
+		first, last := s.top.BucketRange(subjects[0])
 		rows, err := readRows(it, first, last)
 		if err != nil {
 			return nil, s.db.classify(err)
 		}
 		u.rows.buckets = append(u.rows.buckets, bucket{last: last, rows: rows})
 
-		for len(keys) > 0 && compareKeys(keys[0], last) <= 0 {
-			keys = keys[1:]
+		for len(subjects) > 0 && compareKeys(subjects[0], last) <= 0 {
+			subjects = subjects[1:]
 		}
 	}
 	return u, nil

@@ -19,10 +19,10 @@ func ShapeNames() (names []string) {
 }
 
 // ParseShape returns the shape with the name that the user typed, or a usage error.
-func ParseShape(typed string) (shape.Shape, error) {
-	name, err := input.ParseChoice(typed, ShapeNames()...)
+func ParseShape(shapeName string) (shape.Shape, error) {
+	name, err := input.ParseChoice(shapeName, ShapeNames()...)
 	if err != nil {
-		return shape.Shape{}, errtag.Usagef("shape %.40q: %v", typed, err)
+		return shape.Shape{}, errtag.Usagef("shape %.40q: %v", shapeName, err)
 	}
 	s, _ := shape.Find(name)
 	return s, nil

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// MissingCommandHint returns a hint if the texts mention commands that this build lacks, or else nil.
-func (s *Session) MissingCommandHint(texts ...string) []string {
+// MissingCommandHint returns a hint if the messages mention commands that this build lacks, or else nil.
+func (s *Session) MissingCommandHint(messages ...string) []string {
 	if s.MissingCommands == nil {
 		return nil
 	}
 
-	text := strings.Join(strings.Fields(strings.Join(texts, " ")), " ")
+	text := strings.Join(strings.Fields(strings.Join(messages, " ")), " ")
 	named := regexp.MustCompile(`\bdcann (`+strings.Join(s.MissingCommands, "|")+`)\b`).FindAllString(text, -1)
 	if named == nil {
 		return nil

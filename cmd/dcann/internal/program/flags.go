@@ -12,8 +12,8 @@ import (
 const EnvPrefix = "DCANN_"
 
 // EnvName returns the name of the environment variable for a flag.
-func EnvName(flag string) string {
-	return EnvPrefix + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
+func EnvName(flagName string) string {
+	return EnvPrefix + strings.ToUpper(strings.ReplaceAll(flagName, "-", "_"))
 }
 
 const variablesAnnotation = "dcann_variables"

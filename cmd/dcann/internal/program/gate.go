@@ -14,20 +14,20 @@ import (
 
 // GateTransport returns the transport through which the caller reaches a provider's gate. The caller is a passport or a company.
 // The provider chooses the gate's address, so that address must be public and use https. If both parties are in test countries,
-// http://localhost:PORT is allowed too. If allowPrivate is true (--allow-private), any address is allowed.
-func (n *Network) GateTransport(caller, provider registry.ID, allowPrivate bool) (http.RoundTripper, error) {
-	t, err := n.StrictGateTransport(allowPrivate)
+// http://localhost:PORT is allowed too. If allowPrivateAddresses is true (--allow-private), any address is allowed.
+func (n *Network) GateTransport(caller, provider registry.ID, allowPrivateAddresses bool) (http.RoundTripper, error) {
+	t, err := n.StrictGateTransport(allowPrivateAddresses)
 	testCountries := err == nil && caller.Country().UserAssigned() && provider.Country().UserAssigned()
-	if testCountries && !allowPrivate {
+	if testCountries && !allowPrivateAddresses {
 		return fetch.WithLocalhost(t), nil
 	}
 	return t, err
 }
 
 // StrictGateTransport is GateTransport without the exception for test countries.
-func (n *Network) StrictGateTransport(allowPrivate bool) (http.RoundTripper, error) {
+func (n *Network) StrictGateTransport(allowPrivateAddresses bool) (http.RoundTripper, error) {
 	next := n.PublicOnlyTransport
-	if allowPrivate {
+	if allowPrivateAddresses {
 		next = n.Transport
 	}
 	t, err := next()

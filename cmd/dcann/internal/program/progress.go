@@ -26,15 +26,15 @@ func (s *Session) NewProgress(label string) *Progress {
 }
 
 // SetBytes records the number of bytes copied so far, and the total. Pass a total of 0 or less if it is unknown.
-func (p *Progress) SetBytes(done, total int64) {
+func (p *Progress) SetBytes(bytesDone, totalBytes int64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
 	}
 	p.told = p.now()
-	if total > 0 {
-		fmt.Fprintf(p.w, "\r%s: %3d %% of %s \x1b[K", p.what, done*100/total, FormatBytes(total))
+	if totalBytes > 0 {
+		fmt.Fprintf(p.w, "\r%s: %3d %% of %s \x1b[K", p.what, bytesDone*100/totalBytes, FormatBytes(totalBytes))
 	} else {
-		fmt.Fprintf(p.w, "\r%s: %s \x1b[K", p.what, FormatBytes(done))
+		fmt.Fprintf(p.w, "\r%s: %s \x1b[K", p.what, FormatBytes(bytesDone))
 	}
 }
 

@@ -99,9 +99,9 @@ func (s *Session) IsRetryFlagSet() bool {
 }
 
 // IsFlagOnCommandLine reports whether a flag was given on the command line, and not only in the environment.
-func (s *Session) IsFlagOnCommandLine(flag string) (found bool) {
+func (s *Session) IsFlagOnCommandLine(flagName string) (found bool) {
 	if s.Command != nil {
-		s.Command.Flags().Visit(func(f *pflag.Flag) { found = found || f.Name == flag })
+		s.Command.Flags().Visit(func(f *pflag.Flag) { found = found || f.Name == flagName })
 	}
 	return found
 }

@@ -57,8 +57,8 @@ const StdoutPath = "-"
 const targetAnnotation = "dcann_target"
 
 // DeclareFlag registers the named flag as an output path of kind t.
-func (t OutputKind) DeclareFlag(flags *pflag.FlagSet, name string) {
-	annotate(flags.Lookup(name), targetAnnotation, string(t))
+func (t OutputKind) DeclareFlag(flags *pflag.FlagSet, flagName string) {
+	annotate(flags.Lookup(flagName), targetAnnotation, string(t))
 }
 
 // OutputKindOf returns the kind of a flag's output path, or "" if the flag is not an output path.
@@ -182,8 +182,8 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 }
 
 // CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents.
-// replaceFlag is the value of --replace.
-func (s *Session) CheckOverwrite(path string, replaceFlag bool) error {
+// allowReplace is the value of --replace.
+func (s *Session) CheckOverwrite(path string, allowReplace bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)
 	}
@@ -198,7 +198,7 @@ func (s *Session) CheckOverwrite(path string, replaceFlag bool) error {
 		return err
 	case isSecret(start):
 		return secretError(path)
-	case !replaceFlag:
+	case !allowReplace:
 		return fmt.Errorf("%s exists, and differs from the download: add --replace to overwrite it", path)
 	}
 	return nil

@@ -44,27 +44,27 @@ func (b *BackupSettings) AddFlags(f *pflag.FlagSet) {
 	AnnotateFlags(f, isPathOrURL, "backup-dir")
 }
 
-// ReadBackupSettings reads only the backup settings, from the environment and from any server's configuration file. The path may
-// be empty.
-func ReadBackupSettings(a *program.Session, path string) (b BackupSettings, err error) {
+// ReadBackupSettings reads only the backup settings, from the environment and from any server's configuration file. configFile
+// may be empty.
+func ReadBackupSettings(session *program.Session, configFile string) (b BackupSettings, err error) {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	b.AddFlags(flags)
-	if err := setFromEnv(a, flags); err != nil || path == "" {
+	if err := setFromEnv(session, flags); err != nil || configFile == "" {
 		return b, err
 	}
 
-	values, err := readBackupValues(path)
+	values, err := readBackupValues(configFile)
 	if err != nil {
 		return b, err
 	}
-	err = setAll(flags, values, path)
+	err = setAll(flags, values, configFile)
 	return b, err
 }
 
-// HasOnlyBackupSettings reports whether the file at path contains only backup settings, as on a machine that runs test restores
+// HasOnlyBackupSettings reports whether configFile contains only backup settings, as on a machine that runs test restores
 // but no server.
-func HasOnlyBackupSettings(path string) bool {
-	values, err := readFile(path)
+func HasOnlyBackupSettings(configFile string) bool {
+	values, err := readFile(configFile)
 	for name := range values {
 		if !strings.HasPrefix(name, "backup") {
 			return false

@@ -32,7 +32,7 @@ type CheckResult struct {
 
 // CheckConfigFile validates a configuration file for the kind of server that recognises most of the file's settings. On a tie,
 // the first kind wins.
-func CheckConfigFile(a *program.Session, kinds []Kind, path string) CheckResult {
+func CheckConfigFile(session *program.Session, kinds []Kind, path string) CheckResult {
 	result := CheckResult{File: path}
 	values, err := readFile(path)
 	if err != nil {
@@ -41,15 +41,15 @@ func CheckConfigFile(a *program.Session, kinds []Kind, path string) CheckResult 
 	}
 
 	// Use the environment only if it belongs to this file's server, as it does inside the server's container.
-	env := map[string]string{program.PassphraseEnvName: a.Env[program.PassphraseEnvName]}
-	if sameFile(path, a.Env[program.EnvName("config")]) {
-		env = a.Env
+	env := map[string]string{program.PassphraseEnvName: session.Env[program.PassphraseEnvName]}
+	if sameFile(path, session.Env[program.EnvName("config")]) {
+		env = session.Env
 	}
 
 	var s *Settings
 	best := math.MinInt
 	for _, kind := range kinds {
-		candidate := kind.NewSettings(a.NewIsolatedSession(env)) // keep this file's settings from affecting the next file
+		candidate := kind.NewSettings(session.NewIsolatedSession(env)) // keep this file's settings from affecting the next file
 		if fit := fitOf(kind, candidate.Flags, values); fit > best {
 			best = fit
 			s = candidate

@@ -86,7 +86,7 @@ type StandaloneServer interface {
 	Open(context.Context, *Settings, *server.Process) (server.Server, error)
 }
 
-// ServerEnv is the argument of Role.Open: the server's settings and its HTTP runtime.
+// ServerEnv is the argument of HTTPServerRole.Open: the server's settings and its HTTP runtime.
 type ServerEnv struct {
 	*Settings
 	*server.HTTP
@@ -182,8 +182,8 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 }
 
 // Unit returns the systemd unit for a server with this configuration file, whose path must be absolute.
-func (k Kind) Unit(a *program.Session, configFile string) (SystemdUnit, error) {
-	s := k.NewSettings(a)
+func (k Kind) Unit(session *program.Session, configFile string) (SystemdUnit, error) {
+	s := k.NewSettings(session)
 	_ = s.Flags.Set("config", configFile) // cannot fail for a string flag
 	if err := s.read(); err != nil {
 		return SystemdUnit{}, err

@@ -66,9 +66,9 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 
 // LoadTrust reads a server's trust file, its zone's root file, or both. If there is only a trust file, the returned Config has no
 // Root, and nodeURLs selects the nodes to query.
-func LoadTrust(a *program.Session, flags *program.ZoneFlags, trustFilePath string,
+func LoadTrust(session *program.Session, flags *program.ZoneFlags, trustFilePath string,
 	nodeURLs trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
-	zone, err := LoadZone(a, flags)
+	zone, err := LoadZone(session, flags)
 	switch {
 	case err == nil:
 		nodeURLs = nil
@@ -96,8 +96,8 @@ func (s *RegistrySettings) nodesFor(signers *proof.Trust) []string {
 }
 
 // LoadZone calls ZoneFlags.Config, and also checks that the zone's root file is usable.
-func LoadZone(a *program.Session, flags *program.ZoneFlags) (federation.Config, error) {
-	config, err := flags.Config(a)
+func LoadZone(session *program.Session, flags *program.ZoneFlags) (federation.Config, error) {
+	config, err := flags.Config(session)
 	if err != nil {
 		return config, err
 	}

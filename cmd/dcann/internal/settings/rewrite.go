@@ -13,10 +13,9 @@ import (
 )
 
 // ReplaceSetting returns the content of a settings file, with the named setting replaced by newLines. It keeps all other lines,
-// any comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8. The path is used only in
-// errors.
-func ReplaceSetting(content []byte, path, settingName string, newLines []string) ([]byte, error) {
-	text, err := input.NewTextReader(bytes.NewReader(content)).ReadAll(path, maxConfigFile)
+// any comment lines inside the setting, and the file's line endings. UTF-16 is converted to UTF-8.
+func ReplaceSetting(content []byte, pathInErrors, settingName string, newLines []string) ([]byte, error) {
+	text, err := input.NewTextReader(bytes.NewReader(content)).ReadAll(pathInErrors, maxConfigFile)
 	if err != nil {
 		return nil, errtag.Usage(err)
 	}
@@ -24,7 +23,7 @@ func ReplaceSetting(content []byte, path, settingName string, newLines []string)
 
 	key, end, err := findSetting(text, settingName)
 	if err != nil {
-		return nil, errtag.Usagef("%s: %w", path, err)
+		return nil, errtag.Usagef("%s: %w", pathInErrors, err)
 	}
 
 	result := slices.Clone(old[:key.Line-1])

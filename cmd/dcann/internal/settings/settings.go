@@ -45,8 +45,8 @@ type Settings struct {
 }
 
 // NewSettings returns the settings for this kind of server, with their flags defined and set to the defaults.
-func (k Kind) NewSettings(a *program.Session) *Settings {
-	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), kind: k}
+func (k Kind) NewSettings(session *program.Session) *Settings {
+	s := &Settings{Session: session, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), kind: k}
 	if k.NewStandalone != nil {
 		s.Role = k.NewStandalone()
 		s.Role.Add(s)
@@ -111,8 +111,8 @@ func IsClientSetting(name string) bool {
 // AddFlagsToSubcommand adds the named server flags to c, which is a subcommand of the server's command. Call
 // ApplyEnvAndConfigFile on the returned Settings. They then hold the values that the server would read from the same environment
 // and file.
-func (k Kind) AddFlagsToSubcommand(a *program.Session, c program.Command, flagNames ...string) *Settings {
-	s := k.NewSettings(a)
+func (k Kind) AddFlagsToSubcommand(session *program.Session, c program.Command, flagNames ...string) *Settings {
+	s := k.NewSettings(session)
 	for _, name := range flagNames {
 		c.Flags().AddFlag(s.Flags.Lookup(name))
 	}

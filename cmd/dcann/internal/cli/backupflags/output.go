@@ -123,9 +123,9 @@ func (o *Output) Configure(s *program.Session, backupSettings settings.BackupSet
 }
 
 // AddIncrementalFlag registers the flag that sets the interval of the command's incremental backups. See Run.
-func (o *Output) AddIncrementalFlag(c *cobra.Command, name, usage string) {
-	o.incrementalFlag = name
-	c.Flags().DurationVar(&o.IncrementalEvery, name, 0, usage)
+func (o *Output) AddIncrementalFlag(c *cobra.Command, flagName, usage string) {
+	o.incrementalFlag = flagName
+	c.Flags().DurationVar(&o.IncrementalEvery, flagName, 0, usage)
 }
 
 // SaveAndPrintPath takes one backup, and prints its path if the file name was generated (--dir).

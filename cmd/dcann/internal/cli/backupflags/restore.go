@@ -132,8 +132,8 @@ func (r *Restore) Finish(ctx context.Context, serverName string, restoreErr erro
 
 // ParseTimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a
 // wrong guess could lose hours of data.
-func ParseTimeFlag(c program.Command, name string) (time.Time, error) {
-	flag := c.Flags().Lookup(name)
+func ParseTimeFlag(c program.Command, flagName string) (time.Time, error) {
+	flag := c.Flags().Lookup(flagName)
 	if !flag.Changed {
 		return time.Time{}, nil
 	}
@@ -146,7 +146,7 @@ func ParseTimeFlag(c program.Command, name string) (time.Time, error) {
 		}
 	}
 	return time.Time{}, errtag.Usagef("--%s is %q: expected a date, a time and its zone, "+
-		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", name, flag.Value)
+		"such as 2026-07-01T14:30:00Z or 2026-07-01T16:30+02:00", flagName, flag.Value)
 }
 
 // printPlan prints the restore plan: as the command's result with --plan, and otherwise as progress messages.

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// MakeServerCommand turns c into the command that runs a server of kind k, and adds its systemd-unit subcommand.
-func MakeServerCommand(k settings.Kind, a *program.Session, c *cobra.Command) *cobra.Command {
-	s := k.NewSettings(a)
+// MakeServerCommand turns c into the command that runs a server of the given kind, and adds its systemd-unit subcommand.
+func MakeServerCommand(kind settings.Kind, session *program.Session, c *cobra.Command) *cobra.Command {
+	s := kind.NewSettings(session)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
 	c.Annotations[cli.SIGHUPReloadAnnotation] = "true"
@@ -22,7 +22,7 @@ func MakeServerCommand(k settings.Kind, a *program.Session, c *cobra.Command) *c
 		c.Args = noArguments
 	}
 	c.RunE = func(c *cobra.Command, args []string) error { return s.Serve(c.Context(), args) }
-	c.AddCommand(NewSystemdUnitCommand(k, a))
+	c.AddCommand(NewSystemdUnitCommand(kind, session))
 	return c
 }
 
@@ -34,8 +34,9 @@ func noArguments(c *cobra.Command, args []string) error {
 }
 
 // MakeAdminCommand turns c into a command that calls a running server's admin socket.
-func MakeAdminCommand(k settings.Kind, a *program.Session, c *cobra.Command, run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
-	s := k.AddFlagsToSubcommand(a, c, "config", "data", "admin")
+func MakeAdminCommand(kind settings.Kind, session *program.Session, c *cobra.Command,
+	run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
+	s := kind.AddFlagsToSubcommand(session, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		operator, err := s.AdminClient()
 		if err != nil {

@@ -65,13 +65,13 @@ func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, nam
 	return open(filepath.Join(dir, name))
 }
 
-// CloseOutbox closes the outbox that SignAndSubmit opened, if any. Pass deleteSigned=true once the command has printed its result,
-// to delete the signed object as well.
-func CloseOutbox(s *program.Session, deleteSigned bool) {
+// CloseOutbox closes the outbox that SignAndSubmit opened, if any. Pass deleteSignedObject=true once the command has printed
+// its result.
+func CloseOutbox(s *program.Session, deleteSignedObject bool) {
 	if s.Outbox == nil {
 		return
 	}
-	if deleteSigned {
+	if deleteSignedObject {
 		s.Outbox.Empty()
 	}
 	if err := s.Outbox.Close(); err != nil {

@@ -98,15 +98,15 @@ func (c *KeysToKeepFlags) RejectCompromisedKeys(s *program.Session, r *registry.
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
 
-// PrintRemainingKeys prints which of keysToCheck can still sign in r.
-func PrintRemainingKeys(s *program.Session, keysToCheck []registry.Key, r *registry.Record) {
-	ids, described := remainingKeys(keysToCheck, r)
+// PrintRemainingKeys prints which of keysToCheck can still sign for the record.
+func PrintRemainingKeys(s *program.Session, keysToCheck []registry.Key, record *registry.Record) {
+	ids, described := remainingKeys(keysToCheck, record)
 	if ids == nil {
 		return
 	}
 
 	command := "dcann passport update"
-	if r.Kind == registry.Organisation {
+	if record.Kind == registry.Organisation {
 		command = "dcann org update"
 	}
 	s.Say("these keys stay listed: %s. If a lost device or a thief has one, remove it: %s --remove ID", described, command)

@@ -46,23 +46,24 @@ type provedStrand struct {
 }
 
 // SummariseProof describes what a verified bundle proves.
-func SummariseProof(b *proof.Bundle, a *proof.Answer) ProofSummary {
-	v := ProofSummary{About: a.Origin, Origin: a.Origin, Size: a.Size, AsOf: wire.Time(registry.MillisOf(a.Time)), Quorum: a.Quorum}
+func SummariseProof(b *proof.Bundle, answer *proof.Answer) ProofSummary {
+	v := ProofSummary{About: answer.Origin, Origin: answer.Origin, Size: answer.Size,
+		AsOf: wire.Time(registry.MillisOf(answer.Time)), Quorum: answer.Quorum}
 	v.AddProvedClaim("signed by the log %s at %s, when it had %d entries", v.Origin, v.AsOf, v.Size)
 
 	switch {
 	case b.Record != nil:
-		v.addRecord(b.Record.ID, a)
+		v.addRecord(b.Record.ID, answer)
 	case b.Subject != nil:
-		v.addSubject(a.Subject(merkle.Key(b.Subject.Key)))
+		v.addSubject(answer.Subject(merkle.Key(b.Subject.Key)))
 	default:
 		v.AddUnprovedClaim("anything about a record: the bundle has none")
 	}
 
-	if a.Quorum == "none" {
+	if answer.Quorum == "none" {
 		v.AddUnprovedClaim("that other clients see the same log, or that its index is correct: no witness cosignature required")
 	} else {
-		v.AddProvedClaim("the quorum %q of witnesses has seen the same log", a.Quorum)
+		v.AddProvedClaim("the quorum %q of witnesses has seen the same log", answer.Quorum)
 	}
 	v.AddUnprovedClaim("what has changed since %s", v.AsOf)
 	return v

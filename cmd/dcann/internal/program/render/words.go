@@ -22,13 +22,13 @@ func DescribeOfferReward(o *grant.Offer) string {
 
 // PrintTableOrJSON prints list as JSON, or as a table with one row per element. The tab-separated column headings are printed
 // only if the list is not empty.
-func PrintTableOrJSON[T any](s *program.Session, list []T, headings string, toRow func(T) []string) error {
-	return s.Show(list, func(w io.Writer) { WriteTable(w, list, headings, toRow) })
+func PrintTableOrJSON[T any](s *program.Session, list []T, tabSeparatedHeadings string, toRow func(T) []string) error {
+	return s.Show(list, func(w io.Writer) { WriteTable(w, list, tabSeparatedHeadings, toRow) })
 }
 
 // WriteTable writes the text form of PrintTableOrJSON.
-func WriteTable[T any](w io.Writer, list []T, headings string, toRow func(T) []string) {
-	rows := [][]string{strings.Split(headings, "\t")}
+func WriteTable[T any](w io.Writer, list []T, tabSeparatedHeadings string, toRow func(T) []string) {
+	rows := [][]string{strings.Split(tabSeparatedHeadings, "\t")}
 	for _, element := range list {
 		rows = append(rows, toRow(element))
 	}

@@ -9,20 +9,20 @@ import (
 )
 
 // ParsePeer reads NAME=HOST:PORT.
-func ParsePeer(text string) (peerrpc.Peer, error) {
-	name, address, ok := strings.Cut(text, "=")
+func ParsePeer(nameAndAddress string) (peerrpc.Peer, error) {
+	name, address, ok := strings.Cut(nameAndAddress, "=")
 	if !ok || name == "" {
-		return peerrpc.Peer{}, fmt.Errorf("%q: expected NAME=HOST:PORT, such as n1=10.0.0.1:7500", text)
+		return peerrpc.Peer{}, fmt.Errorf("%q: expected NAME=HOST:PORT, such as n1=10.0.0.1:7500", nameAndAddress)
 	}
 	if err := peerrpc.CheckAddress(address); err != nil {
-		return peerrpc.Peer{}, fmt.Errorf("%q: %w", text, err)
+		return peerrpc.Peer{}, fmt.Errorf("%q: %w", nameAndAddress, err)
 	}
 	return peerrpc.Peer{Name: name, Address: address}, nil
 }
 
 // ParsePeers reads the values of --node. Its errors are usage errors.
-func ParsePeers(texts []string) (peers []peerrpc.Peer, _ error) {
-	for _, text := range texts {
+func ParsePeers(nodeFlagValues []string) (peers []peerrpc.Peer, _ error) {
+	for _, text := range nodeFlagValues {
 		p, err := ParsePeer(text)
 		if err != nil {
 			return nil, errtag.Usagef("--node %w", err)

@@ -13,16 +13,16 @@ import (
 )
 
 // LoadConfig returns the configuration that "dcann serve --config" would use with this file and environment.
-func LoadConfig(a *program.Session, file string) (node.Config, error) {
-	config, _, err := LoadConfigAndBackupSettings(a, file)
+func LoadConfig(session *program.Session, configFile string) (node.Config, error) {
+	config, _, err := LoadConfigAndBackupSettings(session, configFile)
 	return config, err
 }
 
 // LoadConfigAndBackupSettings is like LoadConfig, but also returns the node's backup settings.
-func LoadConfigAndBackupSettings(a *program.Session, file string) (node.Config, settings.BackupSettings, error) {
+func LoadConfigAndBackupSettings(session *program.Session, configFile string) (node.Config, settings.BackupSettings, error) {
 	s, err := BuildSettings(func(flags *pflag.FlagSet) error {
-		_ = flags.Set("config", file) // cannot fail for a string flag
-		return settings.SetFromEnvAndFile(a, flags)
+		_ = flags.Set("config", configFile) // cannot fail for a string flag
+		return settings.SetFromEnvAndFile(session, flags)
 	})
 	return s.Config, s.Backups, err
 }
@@ -70,9 +70,9 @@ func BuildSettings(setFlagValues func(*pflag.FlagSet) error) (Settings, error) {
 }
 
 // IsFlagSet reports whether the command line or the environment sets a flag. Call it before settings.SetFromEnvAndFile.
-func IsFlagSet(a *program.Session, f *pflag.Flag) bool {
+func IsFlagSet(session *program.Session, f *pflag.Flag) bool {
 	for _, variable := range program.EnvNamesOf(f) {
-		if _, set := a.Env[variable]; set {
+		if _, set := session.Env[variable]; set {
 			return true
 		}
 	}
@@ -80,9 +80,9 @@ func IsFlagSet(a *program.Session, f *pflag.Flag) bool {
 }
 
 // NewNodeListReader returns a function for node.Config.ListedNodes that rereads the node list from a settings file. It returns nil if
-// path is not a regular file, because a pipe can be read only once.
-func NewNodeListReader(path string) func() ([]peerrpc.Peer, error) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+// configFile is not a regular file, because a pipe can be read only once.
+func NewNodeListReader(configFile string) func() ([]peerrpc.Peer, error) {
+	if info, err := os.Stat(configFile); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
 
@@ -90,7 +90,7 @@ func NewNodeListReader(path string) func() ([]peerrpc.Peer, error) {
 		var s Settings
 		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 		s.AddFlags(flags)
-		if err := settings.SetFromFile(flags, path); err != nil {
+		if err := settings.SetFromFile(flags, configFile); err != nil {
 			return nil, err
 		}
 		return ParsePeers(s.nodes)
