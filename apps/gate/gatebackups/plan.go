@@ -71,7 +71,7 @@ type RestorePlan struct {
 // NewRestorePlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
 // copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
 func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, options Options) (*RestorePlan, error) {
-	p := &RestorePlan{choice: selector, options: options}
+	p := &RestorePlan{choice: selector, gate: options}
 	for _, location := range options.Replay {
 		if err := p.addJournal(ctx, location); err != nil {
 			return p, err
