@@ -29,16 +29,16 @@ type Coalitions struct {
 }
 
 // Fetch fetches and verifies the offer and the questions of a coalition.
-func (co *Coalitions) Fetch(ctx context.Context, id registry.ID) (*compare.CoalitionClient, error) {
-	company, err := co.parties.party(ctx, id)
+func (co *Coalitions) Fetch(ctx context.Context, coalitionID registry.ID) (*compare.CoalitionClient, error) {
+	company, err := co.parties.party(ctx, coalitionID)
 	if err != nil {
 		return nil, err
 	}
-	transport, err := co.device.Transport(id)
+	transport, err := co.device.Transport(coalitionID)
 	if err != nil {
 		return nil, err
 	}
-	return compare.FetchCoalition(ctx, transport, id, company, co.device.now())
+	return compare.FetchCoalition(ctx, transport, coalitionID, company, co.device.now())
 }
 
 // SubmitAnswer writes the holder's answer to the strand reserved for this coalition. After confirmation, it grants the coalition

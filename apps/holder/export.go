@@ -97,13 +97,13 @@ type export struct {
 	optional bool // true if no later step, such as a deletion, depends on the copy
 }
 
-// Export writes a copy of all strands to path. It returns both a result and an error in these cases:
+// Export writes a copy of all strands to exportPath. It returns both a result and an error in these cases:
 //   - A vault is unreachable, or a file is corrupt. The export continues without that data.
-//   - The existing copy at path has data that a vault seems to have lost. The new copy is saved under another name.
+//   - The existing copy at exportPath has data that a vault seems to have lost. The new copy is saved under another name.
 //
 // If the new copy is incomplete and is a subset of the existing one, Export discards it and returns no result.
-func (ex *Exporter) Export(ctx context.Context, path string) (*ExportSummary, error) {
-	e, err := ex.begin(path)
+func (ex *Exporter) Export(ctx context.Context, exportPath string) (*ExportSummary, error) {
+	e, err := ex.begin(exportPath)
 	if err != nil {
 		return nil, err
 	}
@@ -122,9 +122,9 @@ func (ex *Exporter) Export(ctx context.Context, path string) (*ExportSummary, er
 	if e.gaps != nil {
 		return made, fmt.Errorf("the copy is incomplete: %w", e.gaps)
 	}
-	if e.path != path {
+	if e.path != exportPath {
 		return made, registry.Errorf(registry.Conflict, "the older copy %s was not replaced, "+
-			"and the new copy was saved under another name. Delete the older copy if you no longer need it", path)
+			"and the new copy was saved under another name. Delete the older copy if you no longer need it", exportPath)
 	}
 	return made, nil
 }

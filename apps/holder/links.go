@@ -149,12 +149,12 @@ func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVaultOp
 }
 
 // Add verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
-func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, storeAt IdentityLinkVaultOptions) (*IdentityLink, error) {
+func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, vaultOptions IdentityLinkVaultOptions) (*IdentityLink, error) {
 	l := ls.verify(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
 	}
-	if err := ls.linksStrand(ctx, storeAt); err != nil {
+	if err := ls.linksStrand(ctx, vaultOptions); err != nil {
 		return nil, err
 	}
 

@@ -167,7 +167,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 }
 
 // Debts checks the receipts of the grants that promise a payment or a discount, and returns what is owed. As with
-// Check, the result is valid even if there is an error.
+// FetchAndVerify, the result is valid even if there is an error.
 func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Statement, errs error) {
 	byVault := map[registry.ID][]*Grant{}
 	for _, g := range grants {

@@ -79,15 +79,15 @@ type Recovery struct {
 // Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If
 // undoing changes brings strands back, it also restores their folders. It signs in at each vault, so that the vault stops
 // accepting the removed keys. Call Recovery.ReviewGrants next.
-func (dev *Device) Recover(ctx context.Context, r RecoverOptions) (*Passport, RecoverResult, error) {
-	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
+func (dev *Device) Recover(ctx context.Context, options RecoverOptions) (*Passport, RecoverResult, error) {
+	if dev.Owner.Passport != "" && dev.Owner.Passport != options.Passport {
 		return nil, RecoverResult{}, advice.DirectoryInUse.Wrap(invalid("the wallet directory %s belongs to another passport, %s",
 			dev.Wallet.Dir, dev.Owner.Passport))
 	}
-	dev.Owner.Passport = r.Passport
-	dev.replacesKeys = !r.KeepKeys
+	dev.Owner.Passport = options.Passport
+	dev.replacesKeys = !options.KeepKeys
 	p := newPassport(&record{device: dev})
-	done, err := p.Recovery.claim(ctx, r)
+	done, err := p.Recovery.claim(ctx, options)
 	if err != nil {
 		return nil, done, err
 	}

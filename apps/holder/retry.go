@@ -17,7 +17,7 @@ import (
 // RetryOnTemporaryError repeats the callback while a gate returns a temporary error, and waits for the gate's Retry-After time in
 // between. Sessions retry most requests themselves, but cannot read an upload's content a second time. Only uploads therefore
 // need this method.
-func (dev *Device) RetryOnTemporaryError(ctx context.Context, try func() error) error {
+func (dev *Device) RetryOnTemporaryError(ctx context.Context, sendRequest func() error) error {
 	began := time.Now()
 	temporary := func(err error) (bool, time.Duration) {
 		refusal, ok := errors.AsType[*grant.Error](err)
@@ -29,7 +29,7 @@ func (dev *Device) RetryOnTemporaryError(ctx context.Context, try func() error) 
 		}
 		return refusal.RetryAfter > 0 && time.Since(began)+refusal.RetryAfter <= dev.RetryTimeout, refusal.RetryAfter
 	}
-	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, try)
+	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, sendRequest)
 }
 
 // retrying is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be replayed.

@@ -235,11 +235,11 @@ func (rv *GrantRevoker) checkVaultKnowsHolder(ctx context.Context, g *Grant) err
 	return grant.Errorf(vault.Unavailable, "%s has none of your folders now, but they may be restored there with their grants", g.Vault)
 }
 
-// RevokeStrandGrants revokes the grants on the first current strand that matches isStrand, if any. Call it before removing the
+// RevokeStrandGrants revokes the grants on the first current strand that matchesStrand accepts, if any. Call it before removing the
 // strand, because a recovery that restores the strand would otherwise reactivate its grants.
-func (rv *GrantRevoker) RevokeStrandGrants(ctx context.Context, isStrand func(registry.Disclosure) bool) error {
+func (rv *GrantRevoker) RevokeStrandGrants(ctx context.Context, matchesStrand func(registry.Disclosure) bool) error {
 	strands := rv.record.strands()
-	at := slices.IndexFunc(strands, isStrand)
+	at := slices.IndexFunc(strands, matchesStrand)
 	if at < 0 {
 		return nil
 	}
@@ -273,9 +273,9 @@ func (rv *GrantRevoker) revokeOn(ctx context.Context, s registry.Strand, pick fu
 
 // QueueUnfinishedRevocations records the revocations that RevokeStrandGrants could not finish. The wallet completes them when it
 // next lists the vault's grants. QueueUnfinishedRevocations returns the affected grants that this wallet knows of.
-func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, isStrand func(registry.Disclosure) bool) (queued []*Grant) {
+func (rv *GrantRevoker) QueueUnfinishedRevocations(ctx context.Context, matchesStrand func(registry.Disclosure) bool) (queued []*Grant) {
 	strands := rv.record.strands()
-	at := slices.IndexFunc(strands, isStrand)
+	at := slices.IndexFunc(strands, matchesStrand)
 	if at < 0 {
 		return nil
 	}

@@ -27,44 +27,44 @@ type GrantReplacer struct {
 
 // Renew replaces a grant with a successor that starts now, if the holder confirms. A lifetime of 0 means the original
 // grant's lifetime.
-func (su *GrantReplacer) Renew(ctx context.Context, old *Grant, lifetime registry.Days) (*Grant, error) {
-	if old.end() != nil || old.Status == lifecycle.Dropped {
+func (su *GrantReplacer) Renew(ctx context.Context, oldGrant *Grant, lifetime registry.Days) (*Grant, error) {
+	if oldGrant.end() != nil || oldGrant.Status == lifecycle.Dropped {
 		return nil, advice.NoGrant.Wrap(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
-			old.Name, old.Status))
+			oldGrant.Name, oldGrant.Status))
 	}
-	if err := old.checkReissuable(); err != nil {
+	if err := oldGrant.checkReissuable(); err != nil {
 		return nil, err
 	}
 
-	s, err := su.gates.active(ctx, old.Provider)
+	s, err := su.gates.active(ctx, oldGrant.Provider)
 	if err != nil {
 		return nil, err
 	}
-	c := old.grant.Successor(s.Gate.Now())
-	if c.Iat >= old.grant.Exp { // an expired grant cannot be renewed, except to finish an interrupted renewal
-		there, err := su.grants.successorsAt(ctx, old.Provider, old)
+	c := oldGrant.grant.Successor(s.Gate.Now())
+	if c.Iat >= oldGrant.grant.Exp { // an expired grant cannot be renewed, except to finish an interrupted renewal
+		there, err := su.grants.successorsAt(ctx, oldGrant.Provider, oldGrant)
 		if err != nil || len(there) == 0 {
-			return nil, cmp.Or(err, expiredError(old))
+			return nil, cmp.Or(err, expiredError(oldGrant))
 		}
 	}
 
-	longest := su.firstLife(old)
+	longest := su.firstLife(oldGrant)
 	if lifetime > longest { // a longer lifetime could exceed what the company requested
 		return nil, invalid("grant %s was given for %d days, and the grant that replaces it cannot be given for longer: "+
 			"you asked for %d days",
-			old.Name, longest, lifetime)
+			oldGrant.Name, longest, lifetime)
 	}
-	c.Exp, _ = lifecycle.SuccessorExpiry(&old.grant.Content, c.Iat, int64(cmp.Or(lifetime, longest))*day)
-	if c.Links, err = su.links.currentLinks(ctx, old); err != nil {
+	c.Exp, _ = lifecycle.SuccessorExpiry(&oldGrant.grant.Content, c.Iat, int64(cmp.Or(lifetime, longest))*day)
+	if c.Links, err = su.links.currentLinks(ctx, oldGrant); err != nil {
 		return nil, err
 	}
 
-	lines := inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words(), c.LinksAlone())
+	lines := inWords("A new grant to "+oldGrant.Company, oldGrant.Strands, oldGrant.Vault, c.Words(), c.LinksAlone())
 	lines = append(lines, su.parties.shownLines(&c)...)
 	if err := su.device.agree(lines, "Do you grant this?"); err != nil {
 		return nil, err
 	}
-	return su.replace(ctx, old, c)
+	return su.replace(ctx, oldGrant, c)
 }
 
 // expiredError is the error for reissuing an expired grant. The company would never learn of such a successor.

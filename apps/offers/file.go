@@ -145,9 +145,9 @@ func (f *File) PutOffer(o *grant.Offer, now time.Time) error {
 	return nil
 }
 
-// WithdrawOffers removes the offers with these ids. It removes none if an id is unknown.
-func (f *File) WithdrawOffers(ids []string) error {
-	named, err := f.OffersByID(ids)
+// WithdrawOffers removes the offers with these IDs. It removes none if an ID is unknown.
+func (f *File) WithdrawOffers(offerIDs []string) error {
+	named, err := f.OffersByID(offerIDs)
 	f.lines = slices.DeleteFunc(f.lines, func(l fileLine) bool { return slices.Contains(named, l.offer) })
 	return err
 }

@@ -27,15 +27,15 @@ func (r RankedOffer) MatchesWishOrTag() bool { return len(r.Wishes)+len(r.Tags) 
 
 // Rank matches offers against the holder's tags and wishes, and sorts them by their value to the holder. See apps/DESIGN.md for
 // the rules. registry/client/js/matching.js implements the same ranking, and both are tested against testdata/vectors.json.
-func Rank(offers []ListedOffer, tags []string, wishes []Wish, today time.Time) []RankedOffer {
+func Rank(offers []ListedOffer, holderTags []string, wishes []Wish, today time.Time) []RankedOffer {
 	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Expired(today) })
-	tags = slices.Compact(slices.Sorted(slices.Values(tags)))
+	holderTags = slices.Compact(slices.Sorted(slices.Values(holderTags)))
 	wished := make([][]string, len(wishes))
-	tagged := make([]string, len(tags))
+	tagged := make([]string, len(holderTags))
 	for i, w := range wishes {
 		wished[i] = Keywords(w.Text)
 	}
-	for i, tag := range tags {
+	for i, tag := range holderTags {
 		tagged[i] = stem(tag)
 	}
 
@@ -58,7 +58,7 @@ func Rank(offers []ListedOffer, tags []string, wishes []Wish, today time.Time) [
 		}
 		for i, tag := range tagged {
 			if slices.Contains(own, tag) {
-				r.Tags = append(r.Tags, tags[i])
+				r.Tags = append(r.Tags, holderTags[i])
 			}
 		}
 

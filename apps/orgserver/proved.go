@@ -71,10 +71,10 @@ func (p *proved) open(_ context.Context, s *Server) (*AppHooks, error) {
 }
 
 // NewOutageTolerantResolver returns a resolver that shares the cache of s.Resolver. While a registry is unreachable, the new
-// resolver serves cached proofs that are at most maxStale old. The caller must close the resolver.
-func (s *Server) NewOutageTolerantResolver(maxStale time.Duration) *resolver.Resolver {
+// resolver serves cached proofs that are at most maxProofAge old. The caller must close the resolver.
+func (s *Server) NewOutageTolerantResolver(maxProofAge time.Duration) *resolver.Resolver {
 	options := s.resolving
-	options.MaxStale = maxStale
+	options.MaxStale = maxProofAge
 	r := resolver.New(s.Registries.Trust, options)
 	s.traffic.AddSource(r.Stats)
 	return r

@@ -54,11 +54,11 @@ type OpenAppFunc func(context.Context, *Server) (*AppHooks, error)
 
 // Open opens the application. It returns the application's handlers and hooks, combined with those that every organisation's
 // server has. The public address serves no metrics, because metrics would reveal when customers are active.
-func (s *Server) Open(ctx context.Context, open OpenAppFunc) (*server.Parts, error) {
+func (s *Server) Open(ctx context.Context, openApp OpenAppFunc) (*server.Parts, error) {
 	if err := s.Registries.open(s.Listener.DataDir(), s.Metrics, s.Log); err != nil {
 		return nil, err
 	}
-	own, err := s.openWithProbes(ctx, open)
+	own, err := s.openWithProbes(ctx, openApp)
 	if err != nil {
 		s.Registries.close()
 		return nil, err

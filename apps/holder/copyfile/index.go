@@ -62,8 +62,8 @@ type Grant struct {
 }
 
 // Strand returns the strand with this name, or nil.
-func (x *Index) Strand(id string) *Strand {
-	if at := slices.IndexFunc(x.Strands, func(s *Strand) bool { return s.ID == id }); at >= 0 {
+func (x *Index) Strand(strandID string) *Strand {
+	if at := slices.IndexFunc(x.Strands, func(s *Strand) bool { return s.ID == strandID }); at >= 0 {
 		return x.Strands[at]
 	}
 	return nil

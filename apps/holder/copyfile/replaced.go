@@ -35,9 +35,9 @@ func (r *Reader) FilesOnlyInOlderCopy(older *Reader, wasDeleted func(*Strand, Fi
 	return strands
 }
 
-// ArchiveReplacedFiles writes the given files of r to a separate, verified archive next to path, and returns its name.
-func (r *Reader) ArchiveReplacedFiles(ctx context.Context, path string, strands []*Strand) (string, error) {
-	w, err := Create(strings.TrimSuffix(path, filepath.Ext(path))+".replaced.zip", r.Passport, r.Made)
+// ArchiveReplacedFiles writes the given files of r to a separate, verified archive next to copyPath, and returns its name.
+func (r *Reader) ArchiveReplacedFiles(ctx context.Context, copyPath string, strands []*Strand) (string, error) {
+	w, err := Create(strings.TrimSuffix(copyPath, filepath.Ext(copyPath))+".replaced.zip", r.Passport, r.Made)
 	if err != nil {
 		return "", err
 	}

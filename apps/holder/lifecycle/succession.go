@@ -9,11 +9,11 @@ import (
 
 // SuccessorExpiry returns the expiry time of a successor that starts at nowUnix. If lifeSeconds is 0, the successor keeps the old
 // grant's expiry time, and ok is false if that time has passed. All times are in seconds.
-func SuccessorExpiry(old *grant.Content, nowUnix, lifeSeconds int64) (expiry int64, ok bool) {
+func SuccessorExpiry(oldGrant *grant.Content, nowUnix, lifeSeconds int64) (expiry int64, ok bool) {
 	if lifeSeconds > 0 {
 		return nowUnix + lifeSeconds, true
 	}
-	return min(nowUnix+old.Exp-old.Iat, old.Exp), old.Exp > nowUnix
+	return min(nowUnix+oldGrant.Exp-oldGrant.Iat, oldGrant.Exp), oldGrant.Exp > nowUnix
 }
 
 // Successor is a grant that declares that it replaces another.

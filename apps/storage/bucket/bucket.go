@@ -101,8 +101,8 @@ func asStorageError(err error) error {
 }
 
 // Open sends the GET request for the blob, so reading it from the start needs no further request.
-func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error) {
-	if err := storage.CheckBlobName(name); err != nil {
+func (s *Store) Open(ctx context.Context, blobName string) (io.ReadSeekCloser, error) {
+	if err := storage.CheckBlobName(blobName); err != nil {
 		return nil, err
 	}
 
@@ -111,8 +111,8 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 		if from > 0 {
 			o.Set("Range", fmt.Sprintf("bytes=%d-", from))
 		}
-		body, info, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, name), o)
-		return body, info.Size, wrapError("read", name, err)
+		body, info, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, blobName), o)
+		return body, info.Size, wrapError("read", blobName, err)
 	}
 
 	body, size, err := fetch(0)
@@ -123,13 +123,13 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 }
 
 // Delete removes the object. If the bucket has versioning, the content remains as a noncurrent version.
-func (s *Store) Delete(ctx context.Context, name string) error {
-	if err := storage.CheckBlobName(name); err != nil {
+func (s *Store) Delete(ctx context.Context, blobName string) error {
+	if err := storage.CheckBlobName(blobName); err != nil {
 		return err
 	}
 
-	err := s.client.RemoveObject(ctx, s.bucket, path.Join(s.prefix, name), minio.RemoveObjectOptions{})
-	err = wrapError("delete", name, err)
+	err := s.client.RemoveObject(ctx, s.bucket, path.Join(s.prefix, blobName), minio.RemoveObjectOptions{})
+	err = wrapError("delete", blobName, err)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil
 	}

@@ -29,11 +29,11 @@ const (
 //
 // Put splits the blob into parts itself. The S3 client would allocate a large buffer for each upload, and cannot send a blob of
 // unknown size to Google Cloud Storage.
-func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
-	if err := storage.CheckBlobName(name); err != nil {
+func (s *Store) Put(ctx context.Context, blobName string, content io.Reader) error {
+	if err := storage.CheckBlobName(blobName); err != nil {
 		return err
 	}
-	return s.put(ctx, name, r)
+	return s.put(ctx, blobName, content)
 }
 
 func (s *Store) put(ctx context.Context, name string, r io.Reader) (err error) {

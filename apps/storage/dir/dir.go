@@ -181,18 +181,18 @@ func (s *Store) ID(ctx context.Context) (string, error) {
 }
 
 // Put writes the blob to uploads/, and renames it to its final path once it is on disk.
-func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
-	if err := storage.CheckBlobName(name); err != nil {
+func (s *Store) Put(ctx context.Context, blobName string, content io.Reader) error {
+	if err := storage.CheckBlobName(blobName); err != nil {
 		return err
 	}
 
-	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
-		return fmt.Errorf("cannot write blob %s: %w", name, storage.WrapIfDiskFull(err))
+	if err := s.write(ctx, blobName[:1]+"/"+blobName, content); err != nil {
+		return fmt.Errorf("cannot write blob %s: %w", blobName, storage.WrapIfDiskFull(err))
 	}
 
-	folder := s.folders[name[:1]]
+	folder := s.folders[blobName[:1]]
 	if err := syncDir(folder.Open(".")); err != nil {
-		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, storage.WrapIfDiskFull(err)), folder.Remove(name))
+		return errors.Join(fmt.Errorf("cannot write blob %s: %w", blobName, storage.WrapIfDiskFull(err)), folder.Remove(blobName))
 	}
 	return nil
 }
@@ -249,34 +249,34 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 }
 
 // Open returns an *os.File, so that net/http can use sendfile.
-func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) {
-	if err := storage.CheckBlobName(name); err != nil {
+func (s *Store) Open(_ context.Context, blobName string) (io.ReadSeekCloser, error) {
+	if err := storage.CheckBlobName(blobName); err != nil {
 		return nil, err
 	}
 
-	f, err := s.folders[name[:1]].openRegular(name)
+	f, err := s.folders[blobName[:1]].openRegular(blobName)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = storage.ErrNotFound
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot open blob %s: %w", name, err)
+		return nil, fmt.Errorf("cannot open blob %s: %w", blobName, err)
 	}
 	return f, nil
 }
 
 // Delete removes the blob permanently. Readers that already have the blob open can keep reading.
-func (s *Store) Delete(_ context.Context, name string) error {
-	if err := storage.CheckBlobName(name); err != nil {
+func (s *Store) Delete(_ context.Context, blobName string) error {
+	if err := storage.CheckBlobName(blobName); err != nil {
 		return err
 	}
 
-	folder := s.folders[name[:1]]
-	err := folder.Remove(name)
+	folder := s.folders[blobName[:1]]
+	err := folder.Remove(blobName)
 	if err == nil {
 		err = syncDir(folder.Open("."))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("cannot delete blob %s: %w", name, err)
+		return fmt.Errorf("cannot delete blob %s: %w", blobName, err)
 	}
 	return nil
 }

@@ -195,19 +195,19 @@ server_login_retry = 0
 }
 
 // SetPostgresParameter changes a configuration parameter of a running PostgreSQL server, and waits until it takes effect.
-func SetPostgresParameter(t testing.TB, url, name, value string) {
+func SetPostgresParameter(t testing.TB, databaseURL, name, value string) {
 	t.Helper()
-	Must(t, ExecSQL(t.Context(), url, "alter system set "+name+" = '"+value+"'"))
-	Must(t, ExecSQL(t.Context(), url, "select pg_reload_conf()"))
-	AwaitSQLCondition(t, url, "current_setting('"+name+"') = '"+value+"'")
+	Must(t, ExecSQL(t.Context(), databaseURL, "alter system set "+name+" = '"+value+"'"))
+	Must(t, ExecSQL(t.Context(), databaseURL, "select pg_reload_conf()"))
+	AwaitSQLCondition(t, databaseURL, "current_setting('"+name+"') = '"+value+"'")
 }
 
 // AwaitSQLCondition polls a PostgreSQL server until the given SQL expression is true.
-func AwaitSQLCondition(t testing.TB, url, condition string) {
+func AwaitSQLCondition(t testing.TB, databaseURL, condition string) {
 	t.Helper()
 	Must(t, testkit.Poll(t.Context(), testkit.WaitTimeout, func() error {
 		var is bool
-		if err := query(t.Context(), url, "select "+condition, &is); err != nil || is {
+		if err := query(t.Context(), databaseURL, "select "+condition, &is); err != nil || is {
 			return err
 		}
 		return errors.New("still false: " + condition)
@@ -223,8 +223,8 @@ func query(ctx context.Context, url, sql string, result any) error {
 }
 
 // ExecSQL runs SQL statements on a new connection.
-func ExecSQL(ctx context.Context, url, sql string) error {
-	conn, err := pgx.Connect(ctx, url)
+func ExecSQL(ctx context.Context, databaseURL, sql string) error {
+	conn, err := pgx.Connect(ctx, databaseURL)
 	if err != nil {
 		return err
 	}

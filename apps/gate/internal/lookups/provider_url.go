@@ -31,9 +31,9 @@ func parseIssuer(endpoint string) Issuer {
 func canonicalHost(host string) string { return strings.TrimSuffix(strings.ToLower(host), ":443") }
 
 // ServesPath reports whether a request path is below the issuer's base path, or is the path of the issuer's metadata.
-func (i Issuer) ServesPath(path string) bool {
-	if rest, isMetadata := strings.CutPrefix(path, vault.WellKnown); isMetadata {
+func (i Issuer) ServesPath(requestPath string) bool {
+	if rest, isMetadata := strings.CutPrefix(requestPath, vault.WellKnown); isMetadata {
 		return strings.TrimSuffix(rest, "/")+"/" == i.Base
 	}
-	return strings.HasPrefix(path, i.Base)
+	return strings.HasPrefix(requestPath, i.Base)
 }

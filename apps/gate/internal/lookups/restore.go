@@ -81,12 +81,12 @@ func replaces(later, earlier string) bool {
 }
 
 // IsOlderThanStoredVersion reports whether the record may lack a change that the gate has already stored in the given account.
-func (p *ResolvedRecord) IsOlderThanStoredVersion(a rows.Account) bool {
+func (p *ResolvedRecord) IsOlderThanStoredVersion(account rows.Account) bool {
 	switch {
-	case replaces(p.log, a.Log):
-		return !bytes.Equal(p.since, a.Mark)
-	case replaces(a.Log, p.log):
+	case replaces(p.log, account.Log):
+		return !bytes.Equal(p.since, account.Mark)
+	case replaces(account.Log, p.log):
 		return true
 	}
-	return p.seq < a.Seq
+	return p.seq < account.Seq
 }

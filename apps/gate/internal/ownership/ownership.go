@@ -128,7 +128,7 @@ func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 
 // DatabaseCopyName returns a name that distinguishes a copied database from its original, since both have the same store ID.
 // Promotion does not change the name.
-func (o *DeletionGuard) DatabaseCopyName(ctx context.Context) (branch string, _ error) {
+func (o *DeletionGuard) DatabaseCopyName(ctx context.Context) (copyName string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
 	return rows.Query(ctx, o.Store, func(t *rows.Txn) string { return branchOf(t, o.Guard.StoreID(), o.Guard.JournalID()) })
@@ -286,7 +286,7 @@ func (o *DeletionGuard) lookForRival(ctx context.Context, bucket storage.Heartbe
 	return nil
 }
 
-// Warnings returns the ownership warnings that gate.Gate.Checks reports.
+// Warnings returns the ownership warnings that gate.Gate.ReadinessChecks reports.
 func (o *DeletionGuard) Warnings(ctx context.Context) (warnings []string) {
 	if err := o.checkMayDeleteLocally(ctx); err != nil {
 		warnings = append(warnings, err.Error())

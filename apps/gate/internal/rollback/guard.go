@@ -215,9 +215,9 @@ func (gd *Guard) ReadFromVerifiedStore(ctx context.Context, read func() error) e
 
 // EffectiveGrantState returns the state of a grant, adjusted for two things that its row does not show: a revocation or replacement
 // that the store failed to save, and the pause after a rollback.
-func (gd *Guard) EffectiveGrantState(name grant.Name, row *rows.Grant) grant.Deposit {
+func (gd *Guard) EffectiveGrantState(grantName grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
-	if ending, ok := gd.pending.Load(name); ok && !row.IsRevokedOrReplaced() {
+	if ending, ok := gd.pending.Load(grantName); ok && !row.IsRevokedOrReplaced() {
 		return ending.(journal.GrantEnding).ApplyTo(d)
 	}
 	if d.Stopped == "" && row.Restored < gd.state.Load().paused {

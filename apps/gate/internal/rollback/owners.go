@@ -56,10 +56,10 @@ func DatabaseCopyName(t *rows.Txn, storeID string) string {
 }
 
 // AddStoreOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
-func AddStoreOwners(t *rows.Txn, storeID, journalID, branch string) {
+func AddStoreOwners(t *rows.Txn, storeID, journalID, databaseCopyName string) {
 	all := append(knownJournals(t), journalID)
 	slices.Sort(all)
-	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: branch})
+	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: databaseCopyName})
 }
 
 // mustAddOwners reports whether the gate with this journal is an owner, and the stored list is out of date.

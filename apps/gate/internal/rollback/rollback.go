@@ -98,11 +98,11 @@ func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSinc
 
 // DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
 // the folders were created after it. A holder without folders gets all spans, since the folders themselves may have been lost.
-func (r LossHistory) DataLossPeriodsFor(ownFolders []rows.Folder, now time.Time) (periods []vault.Span) {
+func (r LossHistory) DataLossPeriodsFor(holderFolders []rows.Folder, now time.Time) (periods []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
-		concerned := len(ownFolders) == 0 || slices.ContainsFunc(ownFolders, func(p rows.Folder) bool { return p.Created <= span[1] })
+		concerned := len(holderFolders) == 0 || slices.ContainsFunc(holderFolders, func(p rows.Folder) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
 			periods = append(periods, vault.Span{From: from, To: to})
 		}

@@ -39,8 +39,8 @@ func rowSum(key string, value []byte) uint32 {
 }
 
 // HasChecksum reports whether an encoded row ends with a checksum. It does not verify the checksum.
-func HasChecksum(value []byte) bool {
-	return len(value) > crc32.Size && bytes.HasSuffix(value[:len(value)-crc32.Size], []byte(checksumMember))
+func HasChecksum(rowValue []byte) bool {
+	return len(rowValue) > crc32.Size && bytes.HasSuffix(rowValue[:len(rowValue)-crc32.Size], []byte(checksumMember))
 }
 
 // Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. FailClosed replaces v with a
@@ -68,15 +68,15 @@ func (*rowCache) Encode(key string, v any) ([]byte, error) {
 	return binary.BigEndian.AppendUint32(value, rowSum(key, value)), nil
 }
 
-// DecodeRow decodes a row into v. It returns an error if the row is damaged.
-func DecodeRow(key string, value []byte, v any) error {
-	if raw, ok := v.(*RawValue); ok {
+// DecodeRow decodes a row into the value that "into" points to. It returns an error if the row is damaged.
+func DecodeRow(key string, value []byte, into any) error {
+	if raw, ok := into.(*RawValue); ok {
 		*raw = bytes.Clone(value)
 		return nil
 	}
 
-	err := cbor.Unmarshal(value, v)
-	row, ok := v.(checksummed)
+	err := cbor.Unmarshal(value, into)
+	row, ok := into.(checksummed)
 	switch end := len(value) - crc32.Size; {
 	case !ok || err != nil:
 		return err

@@ -51,8 +51,8 @@ func UpstreamFolderAlias(folder string) string {
 }
 
 // ClaimOnFolder returns a passport's claim on an upstream folder. Its State is empty if none is stored.
-func (t *Txn) ClaimOnFolder(passport registry.ID, folder string) FolderClaim {
-	c := FolderClaim{Customer: PassportAlias(passport), Folder: UpstreamFolderAlias(folder)}
+func (t *Txn) ClaimOnFolder(passport registry.ID, upstreamFolder string) FolderClaim {
+	c := FolderClaim{Customer: PassportAlias(passport), Folder: UpstreamFolderAlias(upstreamFolder)}
 	t.Get(c.Key(), &c)
 	return c
 }
@@ -80,8 +80,8 @@ func (t *Txn) ClaimsOf(passport registry.ID) (held []FolderClaim) {
 }
 
 // FindOverlappingReservations returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
-func (t *Txn) FindOverlappingReservations(folder string) (claims []FolderClaim) {
-	alias := UpstreamFolderAlias(folder)
+func (t *Txn) FindOverlappingReservations(upstreamFolder string) (claims []FolderClaim) {
+	alias := UpstreamFolderAlias(upstreamFolder)
 	prefixes := []string{alias + "/"}
 	for above := range PathPrefixes(alias) {
 		prefixes = append(prefixes, above+"//")
@@ -97,9 +97,9 @@ func (t *Txn) FindOverlappingReservations(folder string) (claims []FolderClaim) 
 
 // ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that
 // folder.
-func (t *Txn) ConflictingClaim(passport registry.ID, folder string) (_ FolderClaim, found bool) {
-	for _, c := range t.FindOverlappingReservations(folder) {
-		if c.Customer != PassportAlias(passport) || c.Folder != UpstreamFolderAlias(folder) {
+func (t *Txn) ConflictingClaim(passport registry.ID, upstreamFolder string) (_ FolderClaim, found bool) {
+	for _, c := range t.FindOverlappingReservations(upstreamFolder) {
+		if c.Customer != PassportAlias(passport) || c.Folder != UpstreamFolderAlias(upstreamFolder) {
 			return c, true
 		}
 	}

@@ -36,8 +36,8 @@ type cachedRow struct {
 	value any
 }
 
-// GetCached is like Txn.Get, but uses the cache. The slices in v are shared, and must not be modified.
-func GetCached[V any](t *Txn, key string, v *V) bool {
+// GetCached is like Txn.Get, but uses the cache. The slices in the decoded value are shared, and must not be modified.
+func GetCached[V any](t *Txn, key string, into *V) bool {
 	value, ok := t.GetBytes(key)
 	if !ok {
 		return false
@@ -46,7 +46,7 @@ func GetCached[V any](t *Txn, key string, v *V) bool {
 	slot := &t.cache.slots[maphash.Bytes(t.cache.seed, value)%cacheSlots]
 	if row := slot.Load(); row != nil && row.bytes == string(value) {
 		if known, ok := row.value.(*V); ok {
-			*v = *known
+			*into = *known
 			return true
 		}
 	}
@@ -55,7 +55,7 @@ func GetCached[V any](t *Txn, key string, v *V) bool {
 	if !t.Decode(key, value, decoded) {
 		return false
 	}
-	*v = *decoded
+	*into = *decoded
 
 	if len(value) <= maxCachedRowSize {
 		slot.Store(&cachedRow{string(value), decoded})

@@ -359,30 +359,32 @@ type Identity struct {
 func TimeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
 // TimeOrZero converts a stored time to UTC, and 0 to the zero time.
-func TimeOrZero(unix int64) time.Time {
-	if unix == 0 {
+func TimeOrZero(unixSeconds int64) time.Time {
+	if unixSeconds == 0 {
 		return time.Time{}
 	}
-	return time.Unix(unix, 0).UTC()
+	return time.Unix(unixSeconds, 0).UTC()
 }
 
 // RandomName returns 26 random characters of a-z and 2-7.
 func RandomName() string { return strings.ToLower(rand.Text()) }
 
 // Account returns a party's account, which is zero if there is none.
-func (t *Txn) Account(id registry.ID) (a Account) {
-	t.Get(PrefixAccount+string(id), &a)
+func (t *Txn) Account(holderOrCompany registry.ID) (a Account) {
+	t.Get(PrefixAccount+string(holderOrCompany), &a)
 	return a
 }
 
-func (t *Txn) PutAccount(id registry.ID, a Account) { t.Put(PrefixAccount+string(id), a) }
+func (t *Txn) PutAccount(holderOrCompany registry.ID, a Account) {
+	t.Put(PrefixAccount+string(holderOrCompany), a)
+}
 
 // HasFolders reports whether the store contains any folder.
 func (t *Txn) HasFolders() bool { return len(Scan[RawValue](t, PrefixStrandFolder, "", 1)) > 0 }
 
 // FolderOf returns the folder at a path, if it belongs to this passport and is not deleted.
-func (t *Txn) FolderOf(holder registry.ID, path string) (p Folder, ok bool) {
-	ok = t.Get(PrefixStrandFolder+path, &p) && p.BelongsTo(holder)
+func (t *Txn) FolderOf(holder registry.ID, folderPath string) (p Folder, ok bool) {
+	ok = t.Get(PrefixStrandFolder+folderPath, &p) && p.BelongsTo(holder)
 	return p, ok
 }
 

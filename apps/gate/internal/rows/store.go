@@ -90,8 +90,8 @@ func Query[V any](ctx context.Context, s Store, fn func(*Txn) V) (result V, _ er
 }
 
 // ReadPage runs Scan in its own read-only transaction.
-func ReadPage[V any](ctx context.Context, s Store, prefix, after string, limit int) ([]KeyValue[V], error) {
-	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, prefix, after, limit) })
+func ReadPage[V any](ctx context.Context, s Store, keyPrefix, afterKey string, limit int) ([]KeyValue[V], error) {
+	return Query(ctx, s, func(t *Txn) []KeyValue[V] { return Scan[V](t, keyPrefix, afterKey, limit) })
 }
 
 // Update runs fn in a transaction under a named lock. The name is usually a passport.
@@ -115,9 +115,9 @@ func (s Store) Update(ctx context.Context, lockName registry.ID, fn func(*Txn) e
 	return nil
 }
 
-// Read decodes the row with this key into v, in its own transaction.
-func (s Store) Read(ctx context.Context, key string, v any) (found bool, _ error) {
-	return Query(ctx, s, func(t *Txn) bool { return t.Get(key, v) })
+// Read decodes the row with this key into the value that "into" points to, in its own transaction.
+func (s Store) Read(ctx context.Context, key string, into any) (found bool, _ error) {
+	return Query(ctx, s, func(t *Txn) bool { return t.Get(key, into) })
 }
 
 // DeletePageWithPrefix deletes up to PageSize rows with a prefix, and reports whether there were any.
@@ -135,9 +135,9 @@ type KeyValue[V any] = storage.KeyValue[V]
 // NoLimit makes Scan return all rows.
 const NoLimit = 1 << 30
 
-// Scan returns at most limit rows with the prefix. It starts after the row whose key is prefix+after.
-func Scan[V any](t *Txn, prefix, after string, limit int) []KeyValue[V] {
-	return storage.ScanRows[V](&t.Txn, prefix, after, "", limit)
+// Scan returns at most limit rows with the prefix. It starts after the row whose key is keyPrefix+afterKey.
+func Scan[V any](t *Txn, keyPrefix, afterKey string, limit int) []KeyValue[V] {
+	return storage.ScanRows[V](&t.Txn, keyPrefix, afterKey, "", limit)
 }
 
 // RawValue is a row's undecoded value.

@@ -22,18 +22,18 @@ type GrantChangeCount struct {
 }
 
 // SubscribeGrant subscribes a grant to each folder that it covers. Call it only for a grant with the "subscribe" action.
-func (t *Txn) SubscribeGrant(name grant.Name, c *grant.Content) {
+func (t *Txn) SubscribeGrant(grantName grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
-		t.Put(prefixSubscriber+path+" "+string(name), true)
+		t.Put(prefixSubscriber+path+" "+string(grantName), true)
 	}
 }
 
 // UnsubscribeGrant undoes SubscribeGrant. Changes that were already counted stay in the grant feed, because a company that polls
 // late must still learn of a change made before the grant was replaced.
-func (t *Txn) UnsubscribeGrant(name grant.Name, c *grant.Content) {
+func (t *Txn) UnsubscribeGrant(grantName grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
-		t.Delete(prefixSubscriber + path + " " + string(name))
-		t.Delete(PrefixUncounted + path + " " + string(name))
+		t.Delete(prefixSubscriber + path + " " + string(grantName))
+		t.Delete(PrefixUncounted + path + " " + string(grantName))
 	}
 }
 
@@ -50,8 +50,8 @@ func (t *Txn) subscribersOf(at FileLocation) (keys []string) {
 
 // RecordFileChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
 // lock.
-func (t *Txn) RecordFileChange(at FileLocation) {
-	for _, key := range t.subscribersOf(at) {
+func (t *Txn) RecordFileChange(location FileLocation) {
+	for _, key := range t.subscribersOf(location) {
 		var n int64
 		t.Get(PrefixUncounted+key, &n)
 		t.Put(PrefixUncounted+key, n+1)
@@ -61,15 +61,15 @@ func (t *Txn) RecordFileChange(at FileLocation) {
 
 // RecordFileChange calls Txn.RecordFileChange in a new transaction. It is used for files at an upstream. The file has already
 // changed at the upstream, so the change must be recorded even if ctx is cancelled.
-func (s Store) RecordFileChange(ctx context.Context, at FileLocation) error {
+func (s Store) RecordFileChange(ctx context.Context, location FileLocation) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 
-	keys, err := Query(ctx, s, func(t *Txn) []string { return t.subscribersOf(at) })
+	keys, err := Query(ctx, s, func(t *Txn) []string { return t.subscribersOf(location) })
 	if err != nil || keys == nil {
 		return err
 	}
-	return s.Update(ctx, at.Holder, func(t *Txn) error { t.RecordFileChange(at); return nil })
+	return s.Update(ctx, location.Holder, func(t *Txn) error { t.RecordFileChange(location); return nil })
 }
 
 // AllocateListKey returns the key for the next item in a party's list of receipts or changes. listPrefix identifies the list. The

@@ -58,12 +58,12 @@ const GeneratedPathPrefix = "s"
 // this prefix, and a row under PrefixUpstreamFolder holds the real name.
 const MappedPathPrefix = "s/~"
 
-// UpstreamFolderName returns the upstream's name for the folder at path. It is the path itself, unless the folder is mapped.
-func (t *Txn) UpstreamFolderName(path string) string {
-	if strings.HasPrefix(path, MappedPathPrefix) {
-		GetCached(t, PrefixUpstreamFolder+path, &path) // replaces path if the row exists
+// UpstreamFolderName returns the upstream's name for the folder at folderPath. It is the path itself, unless the folder is mapped.
+func (t *Txn) UpstreamFolderName(folderPath string) string {
+	if strings.HasPrefix(folderPath, MappedPathPrefix) {
+		GetCached(t, PrefixUpstreamFolder+folderPath, &folderPath) // replaces folderPath if the row exists
 	}
-	return path
+	return folderPath
 }
 
 // UpstreamFolderInUse reports whether a strand uses this upstream folder, one of its parents, or a folder inside it.
@@ -85,8 +85,8 @@ func (t *Txn) UpstreamFolderInUse(folder string) bool {
 var ErrNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 // File returns the live file at a location, or nil.
-func (t *Txn) File(at FileLocation) *File {
-	if f := new(File); t.Get(PrefixFile+at.RelativeURLPath(), f) {
+func (t *Txn) File(location FileLocation) *File {
+	if f := new(File); t.Get(PrefixFile+location.RelativeURLPath(), f) {
 		return f
 	}
 	return nil
@@ -99,8 +99,8 @@ var ErrStrandMoving = grant.Errorf(vault.Moving, "this strand is moving to anoth
 
 // CheckWritable returns an error if the strand's folder is missing or frozen. A folder is frozen while its files move to another
 // vault, or while its passport is being closed.
-func (t *Txn) CheckWritable(at FileLocation) error {
-	switch p, ok := t.FolderOf(at.Holder, at.Path); {
+func (t *Txn) CheckWritable(location FileLocation) error {
+	switch p, ok := t.FolderOf(location.Holder, location.Path); {
 	case !ok:
 		return ErrNotYourFolder
 	case p.Frozen:
@@ -110,13 +110,13 @@ func (t *Txn) CheckWritable(at FileLocation) error {
 }
 
 // CheckNameConflict rejects a name that would be both a file and a folder. Such a tree could not be copied to a file system.
-func (t *Txn) CheckNameConflict(at FileLocation) error {
-	if len(Scan[RawValue](t, PrefixFile+at.RelativeURLPath()+"/", "", 1)) > 0 {
+func (t *Txn) CheckNameConflict(location FileLocation) error {
+	if len(Scan[RawValue](t, PrefixFile+location.RelativeURLPath()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")
 	}
-	for i, c := range at.Name {
-		if c == '/' && t.File(FileLocation{at.Holder, at.Path, at.Name[:i]}) != nil {
-			return grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", at.Name[:i])
+	for i, c := range location.Name {
+		if c == '/' && t.File(FileLocation{location.Holder, location.Path, location.Name[:i]}) != nil {
+			return grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", location.Name[:i])
 		}
 	}
 	return nil

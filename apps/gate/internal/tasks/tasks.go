@@ -23,22 +23,22 @@ func NewQueue() *Queue {
 	return &Queue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }
 
-// Trigger requests a run for key that begins after this call. It never blocks. It does nothing if the queue is nil.
-func (q *Queue) Trigger(key string) {
+// Trigger requests a run for taskKey that begins after this call. It never blocks. It does nothing if the queue is nil.
+func (q *Queue) Trigger(taskKey string) {
 	if q == nil {
 		return
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 
-	if pending, ok := q.pending[key]; ok {
+	if pending, ok := q.pending[taskKey]; ok {
 		select {
 		case pending <- struct{}{}:
 		default:
 		}
 	} else if len(q.pending) < maxTasks {
-		q.pending[key] = make(chan struct{}, 1)
-		q.added <- key
+		q.pending[taskKey] = make(chan struct{}, 1)
+		q.added <- taskKey
 	}
 }
 

@@ -112,14 +112,15 @@ func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, fr
 }
 
 // VerifyTokenKey checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) VerifyTokenKey(ctx context.Context, from limit.Source, freshness ProofFreshness, token BearerToken) (caller *AuthenticatedCaller, err error) {
+func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.Source, freshness ProofFreshness,
+	token BearerToken) (caller *AuthenticatedCaller, err error) {
 	caller = &AuthenticatedCaller{Token: token, Holder: token.Scope == vault.ScopeHolder}
 	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(token.client), &caller.Account); err != nil {
 		return nil, err
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
-	if freshness == NewProof && tk.Lookups.AllowLookup(from) {
+	if freshness == NewProof && tk.Lookups.AllowLookup(source) {
 		caller.ResolvedRecord = tk.Lookups.LookUpFresh(ctx, token.client)
 	}
 	if caller.ResolvedRecord == nil || caller.IsOlderThanStoredVersion(caller.Account) {

@@ -48,66 +48,67 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 	return id
 }
 
-// ReplaceFile stores f at a location, or deletes the file at that location if f is nil. It moves the old version to the trash,
+// ReplaceFile stores newFile at the target, or deletes the file there if newFile is nil. It moves the old version to the trash,
 // and records a deletion in the revocation journal.
 //
 // The withTrashChange argument is added to the account's Held total. That total grows with a new upload, but not when a file
 // enters or leaves the trash.
-func (tr *Bin) ReplaceFile(t *rows.Txn, at rows.FileLocation, f *rows.File, withTrashChange rows.Usage) {
+func (tr *Bin) ReplaceFile(t *rows.Txn, target rows.FileLocation, newFile *rows.File, withTrashChange rows.Usage) {
 	var counter int64
-	if p := (rows.Folder{}); f == nil && t.Get(rows.PrefixStrandFolder+at.Path, &p) {
-		entry := journal.NewEntry(p, journal.EntryDelete, at.Name)
-		if old := t.File(at); old != nil {
+	if p := (rows.Folder{}); newFile == nil && t.Get(rows.PrefixStrandFolder+target.Path, &p) {
+		entry := journal.NewEntry(p, journal.EntryDelete, target.Name)
+		if old := t.File(target); old != nil {
 			entry.Version = old.Blob
 		}
-		counter = journal.QueueEntryWithNextCounter(t, at.Holder, tr.Now(), entry)
-	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
-		f.Counter = journal.NextAccountCounter(t, at.Holder, tr.Now())
+		counter = journal.QueueEntryWithNextCounter(t, target.Holder, tr.Now(), entry)
+	} else if newFile != nil && newFile.Act == 0 { // a new version, not an undeleted one
+		newFile.Counter = journal.NextAccountCounter(t, target.Holder, tr.Now())
 	}
 
-	tr.ReplaceFileWithoutJournal(t, at, f, withTrashChange, counter)
+	tr.ReplaceFileWithoutJournal(t, target, newFile, withTrashChange, counter)
 }
 
-// ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. The counter argument is the deletion's counter, or 0.
+// ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. deletionCounter may be 0.
 // The result is the key of the old version in the trash.
-func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, at rows.FileLocation, f *rows.File, withTrashChange rows.Usage, counter int64) (trashKey string) {
+func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, target rows.FileLocation, newFile *rows.File, withTrashChange rows.Usage,
+	deletionCounter int64) (trashKey string) {
 	var p rows.Folder
 	var change rows.Usage
-	t.Get(rows.PrefixStrandFolder+at.Path, &p)
+	t.Get(rows.PrefixStrandFolder+target.Path, &p)
 
-	if old := t.File(at); old != nil {
-		old.Act = max(old.Act, counter)
-		id := tr.keep(t, p, at.Name, *old)
+	if old := t.File(target); old != nil {
+		old.Act = max(old.Act, deletionCounter)
+		id := tr.keep(t, p, target.Name, *old)
 		trashKey = rows.PrefixTrash + string(p.Holder) + "/" + id
 		change.AddOrSubtract(-1, rows.Usage{Files: 1, Bytes: old.Size})
 	}
 
-	if f == nil {
-		t.Delete(rows.PrefixFile + at.RelativeURLPath())
+	if newFile == nil {
+		t.Delete(rows.PrefixFile + target.RelativeURLPath())
 	} else {
-		t.Put(rows.PrefixFile+at.RelativeURLPath(), f)
-		change.AddOrSubtract(1, rows.Usage{Files: 1, Bytes: f.Size})
+		t.Put(rows.PrefixFile+target.RelativeURLPath(), newFile)
+		change.AddOrSubtract(1, rows.Usage{Files: 1, Bytes: newFile.Size})
 	}
 
 	accounts.AddFolderUsage(t, p, change, withTrashChange)
-	t.RecordFileChange(at) // for the companies that subscribe to changes
+	t.RecordFileChange(target) // for the companies that subscribe to changes
 	return trashKey
 }
 
 // DeleteFolder moves a folder into the trash, and stores the folder's updated row. The "cause" argument is a value such as
 // journal.DeletedByMove. The same value is recorded in the Version field of the journal entry.
-func (tr *Bin) DeleteFolder(t *rows.Txn, p rows.Folder, cause string) {
+func (tr *Bin) DeleteFolder(t *rows.Txn, folder rows.Folder, cause string) {
 	if cause == journal.DeletedByMove {
-		t.RecordLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path), rows.LeftByMove)
+		t.RecordLeftoverFolder(folder.Holder, t.UpstreamFolderName(folder.Path), rows.LeftByMove)
 	}
 
-	a := t.Account(p.Holder)
-	a.Live.AddOrSubtract(-1, p.Usage)
-	p.Deleted = tr.keep(t, p, "", rows.File{Size: p.Usage.Bytes})
-	p.Frozen = false // the deletion ends a move to another vault
-	t.PutAccount(p.Holder, a)
-	t.Put(rows.PrefixStrandFolder+p.Path, p)
-	accounts.MarkAwayIfNoFolders(t, p.Holder, time.UnixMicro(p.Act)) // a customer without folders has left the vault
+	a := t.Account(folder.Holder)
+	a.Live.AddOrSubtract(-1, folder.Usage)
+	folder.Deleted = tr.keep(t, folder, "", rows.File{Size: folder.Usage.Bytes})
+	folder.Frozen = false // the deletion ends a move to another vault
+	t.PutAccount(folder.Holder, a)
+	t.Put(rows.PrefixStrandFolder+folder.Path, folder)
+	accounts.MarkAwayIfNoFolders(t, folder.Holder, time.UnixMicro(folder.Act)) // a customer without folders has left the vault
 }
 
 // MarkCustomerRemoved flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
@@ -119,26 +120,26 @@ func MarkCustomerRemoved(t *rows.Txn, holder registry.ID) {
 }
 
 // UndeleteFolder takes a folder out of the trash, and stores its row.
-func (tr *Bin) UndeleteFolder(t *rows.Txn, p rows.Folder) {
-	t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + p.Deleted)
-	t.ForgetLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path))
-	a := t.Account(p.Holder)
-	a.Live.AddOrSubtract(1, p.Usage)
-	p.Deleted = ""
+func (tr *Bin) UndeleteFolder(t *rows.Txn, folder rows.Folder) {
+	t.Delete(rows.PrefixTrash + string(folder.Holder) + "/" + folder.Deleted)
+	t.ForgetLeftoverFolder(folder.Holder, t.UpstreamFolderName(folder.Path))
+	a := t.Account(folder.Holder)
+	a.Live.AddOrSubtract(1, folder.Usage)
+	folder.Deleted = ""
 	a.Removed = false
-	t.PutAccount(p.Holder, a)
-	t.Put(rows.PrefixStrandFolder+p.Path, p)
+	t.PutAccount(folder.Holder, a)
+	t.Put(rows.PrefixStrandFolder+folder.Path, folder)
 
 	const away = false // having a folder makes the holder a customer again
-	accounts.SetCustomerAway(t, p.Holder, away, time.UnixMicro(p.Act))
+	accounts.SetCustomerAway(t, folder.Holder, away, time.UnixMicro(folder.Act))
 }
 
 // List returns a page of a holder's trash.
-func (tr *Bin) List(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
+func (tr *Bin) List(ctx context.Context, holder registry.ID, cursor string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.Store.View(ctx, func(t *rows.Txn) error {
 		holdStart := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince() // after a loss of writes, each item's retention period restarts
-		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", after, rows.PageSize) {
+		for i, e := range rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(holder)+"/", cursor, rows.PageSize) {
 			d := e.Value
 			item := vault.Deleted{ID: e.Key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
 				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, holdStart), 0).UTC().Add(accounts.TrashRetention)}
@@ -207,19 +208,19 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 // ErrPurgeOnHold means that purges are suspended: see Bin.Purge.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// Purge permanently removes an item from the trash. The key is passport + "/" + ID. The byRequest flag is false if the item has
+// Purge permanently removes an item from the trash. The key is passport + "/" + ID. The wasRequested flag is false if the item has
 // merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
 // that journal may undelete the item.
 //
 // Only a requested purge goes into the journal. A replay must not remove a version that merely expired, because after a restore
 // from a backup that version may be the newest one left.
-func (tr *Bin) Purge(ctx context.Context, key string, byRequest bool) error {
-	passport, _, _ := strings.Cut(key, "/")
+func (tr *Bin) Purge(ctx context.Context, trashKey string, wasRequested bool) error {
+	passport, _, _ := strings.Cut(trashKey, "/")
 	holder := registry.ID(passport)
 	for {
 		var done bool
 		err := tr.Store.Update(ctx, holder, func(t *rows.Txn) (err error) {
-			done, err = tr.purgeBatch(t, holder, key, byRequest)
+			done, err = tr.purgeBatch(t, holder, trashKey, wasRequested)
 			return err
 		})
 		if done || err != nil {
@@ -287,24 +288,24 @@ func (tr *Bin) ReleaseFileStorage(t *rows.Txn, holder registry.ID, f rows.File) 
 }
 
 // PurgeFileBatch permanently removes one batch of a folder's files. It returns true after the last batch.
-func (tr *Bin) PurgeFileBatch(t *rows.Txn, p rows.Folder) (done bool) {
+func (tr *Bin) PurgeFileBatch(t *rows.Txn, folder rows.Folder) (done bool) {
 	// First delete the files' revision rows. If any remain, leave the rest to the next call.
-	revisionKeys := rows.PrefixRevision + p.Path + " "
+	revisionKeys := rows.PrefixRevision + folder.Path + " "
 	found := t.DeletePageWithPrefix(revisionKeys)
 	if found && len(rows.Scan[rows.RawValue](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
 
-	batch := rows.Scan[rows.File](t, rows.PrefixFile+p.Path+"/", "", rows.PageSize)
+	batch := rows.Scan[rows.File](t, rows.PrefixFile+folder.Path+"/", "", rows.PageSize)
 	var dropped, change rows.Usage
 	for _, e := range batch {
-		t.Delete(rows.PrefixFile + p.Path + "/" + e.Key)
+		t.Delete(rows.PrefixFile + folder.Path + "/" + e.Key)
 		t.ScheduleJob(rows.DueImmediately, rows.JobDeleteBlob, e.Value.Blob)
 		dropped.AddOrSubtract(1, rows.Usage{Files: 1, Bytes: e.Value.Size})
 	}
 
 	change.AddOrSubtract(-1, dropped)
-	accounts.AddFolderUsage(t, p, change, change)
+	accounts.AddFolderUsage(t, folder, change, change)
 	return len(batch) < rows.PageSize
 }
 
@@ -330,12 +331,12 @@ func (tr *Bin) PurgeFolderBatch(t *rows.Txn, p rows.Folder) (done bool) {
 }
 
 // HasTrashedFiles reports whether the trash contains any item from the folder.
-func HasTrashedFiles(t *rows.Txn, p rows.Folder) bool {
+func HasTrashedFiles(t *rows.Txn, folder rows.Folder) bool {
 	for after := ""; ; {
-		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(p.Holder)+"/", after, rows.PageSize)
+		batch := rows.Scan[rows.TrashItem](t, rows.PrefixTrash+string(folder.Holder)+"/", after, rows.PageSize)
 		for _, e := range batch {
 			after = e.Key
-			if e.Value.Path == p.Path {
+			if e.Value.Path == folder.Path {
 				return true
 			}
 		}

@@ -26,11 +26,11 @@ type TransferMonitor struct {
 	unchecked                int64 // bytes transferred since the last check
 }
 
-// SetAccessChecks starts monitoring. checkEnded is the cheap per-chunk check, and may be nil. checkAllowed is
+// SetAccessChecks starts monitoring. checkNotEnded is the cheap per-chunk check, and may be nil. checkAllowed is
 // the full access check, which runs once a second.
-func (w *TransferMonitor) SetAccessChecks(checkEnded, checkAllowed func() error) {
+func (w *TransferMonitor) SetAccessChecks(checkNotEnded, checkAllowed func() error) {
 	now := time.Now()
-	*w = TransferMonitor{checkEnded: checkEnded, checkAllowed: checkAllowed, lastCheck: now, lastFullCheck: now}
+	*w = TransferMonitor{checkEnded: checkNotEnded, checkAllowed: checkAllowed, lastCheck: now, lastFullCheck: now}
 }
 
 // AddTransferred records that byteCount more bytes were transferred.

@@ -133,10 +133,10 @@ func (us *Limiter) BeginUpload(r *http.Request, connection *http.ResponseControl
 
 // LimitSize lowers the upload's maximum size, and sets the error for exceeding it. It returns that error immediately if the
 // request declares a larger size.
-func (u *Upload) LimitSize(maxSize int64, tooLarge error) error {
-	if maxSize < u.maxSize {
-		u.maxSize = maxSize
-		u.tooLarge = tooLarge
+func (u *Upload) LimitSize(maxBytes int64, tooLargeErr error) error {
+	if maxBytes < u.maxSize {
+		u.maxSize = maxBytes
+		u.tooLarge = tooLargeErr
 	}
 	if u.DeclaredSize > u.maxSize {
 		return u.tooLarge

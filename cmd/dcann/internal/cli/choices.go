@@ -9,8 +9,8 @@ import (
 
 // RestrictFlagValues restricts a flag to the given values. Shell completion offers those values, and program.SetFlag rejects any
 // other.
-func RestrictFlagValues(c *cobra.Command, flag string, values ...string) {
-	program.SetAllowedValues(c.Flag(flag), values...)
+func RestrictFlagValues(c *cobra.Command, flagName string, allowedValues ...string) {
+	program.SetAllowedValues(c.Flag(flagName), allowedValues...)
 }
 
 // RegisterFlagCompletions registers shell completions for the restricted flags of c and its subcommands. Call it only when the

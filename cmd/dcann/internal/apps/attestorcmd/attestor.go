@@ -44,8 +44,8 @@ const (
 	pathRelease  = "/v1/release"
 )
 
-func NewCommand(a *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
+func NewCommand(session *program.Session) *cobra.Command {
+	c := serving.MakeServerCommand(Kind, session, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
 		Short: "run a server that attests identities by OpenID Connect login",
 		Long: `Runs an attestor. A wallet redirects the holder here to log in at your OpenID Connect provider. The
@@ -60,7 +60,7 @@ time. For in-person checks, see dcann attest.`,
   dcann attestor --config /etc/dcann/attestor.yaml`,
 		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
-	c.AddCommand(newReleaseCommand(a))
+	c.AddCommand(newReleaseCommand(session))
 	return c
 }
 

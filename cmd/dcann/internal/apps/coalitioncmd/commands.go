@@ -29,8 +29,8 @@ const (
 	pathPublish = "/publish"
 )
 
-func NewCommand(a *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
+func NewCommand(session *program.Session) *cobra.Command {
+	c := serving.MakeServerCommand(Kind, session, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
 		Short: "run a server that publishes statistics for peer comparison",
 		Long: `Runs a coalition, which serves an offer and its questions on its accredited domain. Holders who
@@ -43,7 +43,7 @@ Like a gate, it needs --trust, or --zone and --zone-root.`,
   dcann coalition --config /etc/dcann/coalition.yaml`,
 		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
-	c.AddCommand(newStatusCommand(a), newPublishCommand(a))
+	c.AddCommand(newStatusCommand(session), newPublishCommand(session))
 	return c
 }
 

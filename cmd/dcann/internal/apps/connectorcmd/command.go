@@ -18,8 +18,8 @@ import (
 var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
 	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
-func NewCommand(a *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(Kind, a, &cobra.Command{
+func NewCommand(session *program.Session) *cobra.Command {
+	c := serving.MakeServerCommand(Kind, session, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your data passport", an API and webhooks`,
 		Long: `Runs a connector, which gives your applications an OpenID Connect provider, a REST API for customer
@@ -31,6 +31,7 @@ reach --http on your accredited domain. Expose --api only to your applications.`
 		Example:     `  dcann connector --config connector/connector.yaml`,
 		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Serves},
 	})
-	c.AddCommand(newInitCommand(a), newExportCommand(a), newBackupCommand(a), newRestoreCommand(a), newRotateKeysCommand(a))
+	c.AddCommand(newInitCommand(session), newExportCommand(session), newBackupCommand(session),
+		newRestoreCommand(session), newRotateKeysCommand(session))
 	return c
 }

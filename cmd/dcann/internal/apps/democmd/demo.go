@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/node"
 )
 
-func NewCommand(s *program.Session, dcann demo.CommandRunner) *cobra.Command {
+func NewCommand(s *program.Session, runDcann demo.CommandRunner) *cobra.Command {
 	var o demo.Options
 	c := &cobra.Command{
 		Use:   "demo",
@@ -66,7 +66,7 @@ No data leaves this machine, and nothing is kept without --data.`,
 			return errtag.Usagef("--app %q: expected an address on this machine, such as %s", o.App, demo.DefaultAppURL)
 		}
 
-		return demo.Run(c.Context(), demo.Env{Dcann: dcann, Stdout: s.Stdout, Say: s.Say, Variables: serverVariables(s)}, o)
+		return demo.Run(c.Context(), demo.Env{Dcann: runDcann, Stdout: s.Stdout, Say: s.Say, Variables: serverVariables(s)}, o)
 	}
 	c.AddCommand(newLoginCommand(s))
 	return c

@@ -64,8 +64,8 @@ func (s *storeSettings) check() error {
 }
 
 // ValidateUpstreamSettings validates the "upstream" and "upstream-auth-file" settings, as a gate with this data directory would.
-func ValidateUpstreamSettings(url, authFile, dataDir string) error {
-	s := storeSettings{upstream: url, upstreamAuth: authFile}
+func ValidateUpstreamSettings(upstreamURL, authFile, dataDir string) error {
+	s := storeSettings{upstream: upstreamURL, upstreamAuth: authFile}
 	return cmp.Or(s.check(), s.loadUpstream(dataDir))
 }
 

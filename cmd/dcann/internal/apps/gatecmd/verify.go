@@ -44,12 +44,12 @@ func (noBlobs) Delete(context.Context, string) error                            
 func (noBlobs) ListFrom(context.Context, string, func(string, string) error) error { return nil }
 
 // PrintBackupSummary verifies a gate's backup, and prints a summary of it.
-func PrintBackupSummary(ctx context.Context, a *program.Session, backup io.Reader) error {
+func PrintBackupSummary(ctx context.Context, session *program.Session, backup io.Reader) error {
 	got, err := verify(ctx, backup)
 	if err != nil {
 		return err
 	}
-	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files,
+	return session.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files,
 		"damaged": got.Damaged, "customers": got.Customers},
 		func(w io.Writer) { _ = program.PrintLine(w, "a gate's %s, %s", describe(got), verdict(got)) })
 }

@@ -51,7 +51,7 @@ type firstSettings struct {
 	Trust           map[string]any // the settings that name the trusted registries
 }
 
-func NewCommand(a *program.Session) *cobra.Command {
+func NewCommand(session *program.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --name NAME --url URL [--upstream URL]",
 		Short: "generate a gate's configuration and keys, and register you as a provider",
@@ -68,11 +68,11 @@ overwrites a file.`,
 		Args:        cli.ExactArgs(),
 		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Adds},
 	}
-	dir := orginit.ConfigDir{Session: a}
+	dir := orginit.ConfigDir{Session: session}
 	c.Flags().StringVar(&dir.Name, "dir", "", "directory for the settings, the keys and the data")
 	program.EditedFile.DeclareFlag(c.Flags(), "dir")
 	cli.RequireFlags(c, "dir")
-	a.Zone.AddTo(c.Flags())
+	session.Zone.AddTo(c.Flags())
 
 	var s firstSettings
 	first := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -91,7 +91,7 @@ overwrites a file.`,
 		if errors.Is(err, fs.ErrNotExist) {
 			text, err = s.create(c.Context(), dir)
 		} else if slices.ContainsFunc(program.FlagNames(first), first.Changed) {
-			a.Say("%s exists and was not changed: to change a setting, edit it", dir.Path(settingsFile))
+			session.Say("%s exists and was not changed: to change a setting, edit it", dir.Path(settingsFile))
 		}
 		if err != nil {
 			return program.ClassifyConfigError(err)

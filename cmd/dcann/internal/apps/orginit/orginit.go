@@ -161,15 +161,15 @@ func (d ConfigDir) TrustSettings(filesToWrite map[string][]byte) (_ map[string]a
 }
 
 // CreateKeyIfMissing writes a new key, unless the file exists.
-func CreateKeyIfMissing(path string) error {
-	if _, err := os.Lstat(path); err == nil {
+func CreateKeyIfMissing(keyFile string) error {
+	if _, err := os.Lstat(keyFile); err == nil {
 		return nil
 	}
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
 		return err
 	}
-	return wallet.CreateKey(path, key)
+	return wallet.CreateKey(keyFile, key)
 }
 
 // CreateBackupKeyIfRequired returns the public age key for an organisation's backups, and first creates the key if it is missing.

@@ -113,9 +113,9 @@ func OpenRowStore(ctx context.Context, postgresURL, embeddedDBPath string) (stor
 
 // ClassifyRemoteStoreError classifies a failure to open a store on another server. A malformed setting is a usage error. Anything
 // else is Unavailable, so that a service manager retries: the other server may still be starting.
-func ClassifyRemoteStoreError(flag string, err error) error {
+func ClassifyRemoteStoreError(flagName string, err error) error {
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
-		return errtag.Usagef("%s: %v", flag, err)
+		return errtag.Usagef("%s: %v", flagName, err)
 	}
-	return registry.Errorf(registry.Unavailable, "%s: %v", flag, err)
+	return registry.Errorf(registry.Unavailable, "%s: %v", flagName, err)
 }
