@@ -81,14 +81,14 @@ func parseChanges(files []File) (changes []ChangeFile) {
 // PlanReplay plans how to replay change files, from a state at the given Raft index up to the first gap. Each step lists the
 // alternative files that can extend the state at that point. The next step assumes that the first alternative is used.
 // Alternatives are sorted by lowest cost, and then by highest last index. The "changes" argument must be sorted by range.
-func PlanReplay(fromRaftIndex uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
+func PlanReplay(raftIndex uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
 	var choices []ChangeFile
 	for {
-		for len(changes) > 0 && changes[0].After <= fromRaftIndex {
+		for len(changes) > 0 && changes[0].After <= raftIndex {
 			choices = append(choices, changes[0])
 			changes = changes[1:]
 		}
-		choices = slices.DeleteFunc(choices, func(f ChangeFile) bool { return f.Last <= fromRaftIndex })
+		choices = slices.DeleteFunc(choices, func(f ChangeFile) bool { return f.Last <= raftIndex })
 		if len(choices) == 0 {
 			return steps
 		}
@@ -97,7 +97,7 @@ func PlanReplay(fromRaftIndex uint64, changes []ChangeFile, cost func(ChangeFile
 			return cmp.Or(cmp.Compare(cost(a), cost(b)), cmp.Compare(b.Last, a.Last))
 		})
 		steps = append(steps, slices.Clone(choices))
-		fromRaftIndex = choices[0].Last
+		raftIndex = choices[0].Last
 	}
 }
 

@@ -50,7 +50,7 @@ var journalChangeName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)
 
 const extentLayout = "%d-%x-%d-%x-%d"
 
-// IsJournalChangeFile reports whether name has the form of a journal change file's name.
+// IsJournalChangeFile reports whether fileName has the form of a journal change file's name.
 func IsJournalChangeFile(fileName string) bool { return journalChangeName.MatchString(fileName) }
 
 // CompareJournalChangeFiles orders journal change files by time, and then by end offset.
