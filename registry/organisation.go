@@ -54,35 +54,35 @@ type StatusEnv struct {
 	Named func(OpID) (seq uint64, r *Record, err error)
 }
 
-// Check validates s in the order given in registry/FORMAT.md, and returns the resulting accreditation. The caller must first
-// check whether s is a duplicate. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden, BadSignature or Invalid.
+// Check validates the statement in the order given in registry/FORMAT.md, and returns the resulting accreditation. The caller must first
+// check whether it is a duplicate. The error's kind is Misdirected, NotFound, Gone, Conflict, Forbidden, BadSignature or Invalid.
 // An error from env.Named other than NotFound is returned unchanged.
-func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, error) {
-	if err := env.Home.Check(s.Sub, env.Policy.Country); err != nil {
+func (a Accreditation) Check(statement *StatusStatement, env StatusEnv) (Accreditation, error) {
+	if err := env.Home.Check(statement.Sub, env.Policy.Country); err != nil {
 		return a, err
 	}
 
-	next := Accreditation{Status: s.Status, Epoch: s.Epoch, Iat: s.Iat, Reason: s.Reason, Seq: a.Seq}
-	if err := a.checkSubject(s, env, &next); err != nil {
+	next := Accreditation{Status: statement.Status, Epoch: statement.Epoch, Iat: statement.Iat, Reason: statement.Reason, Seq: a.Seq}
+	if err := a.checkSubject(statement, env, &next); err != nil {
 		return a, err
 	}
 	switch {
 	case a.Status == OrgRevoked:
 		return a, conflict(env.Lineage, "the accreditation of %s is revoked, which is final: "+
-			"the organisation cannot be accredited again", s.Sub)
-	case s.Epoch < a.Epoch:
-		return a, conflict(env.Lineage, "epoch is %d: expected at least %d, it never falls", s.Epoch, a.Epoch)
-	case s.Iat < a.Iat:
-		return a, conflict(env.Lineage, "iat is %d: expected no older than %d, of the status in force", s.Iat, a.Iat)
-	case !slices.Contains(env.Policy.Accreditation, s.Signer):
+			"the organisation cannot be accredited again", statement.Sub)
+	case statement.Epoch < a.Epoch:
+		return a, conflict(env.Lineage, "epoch is %d: expected at least %d, it never falls", statement.Epoch, a.Epoch)
+	case statement.Iat < a.Iat:
+		return a, conflict(env.Lineage, "iat is %d: expected no older than %d, of the status in force", statement.Iat, a.Iat)
+	case !slices.Contains(env.Policy.Accreditation, statement.Signer):
 		return a, Errorf(Forbidden,
 			"the organisation's new status is signed by %s: expected an accreditation key of this registry",
-			s.Signer)
-	case s.signature != nil:
-		return a, s.signature
+			statement.Signer)
+	case statement.signature != nil:
+		return a, statement.signature
 	}
 
-	if err := checkIat(s.Iat, env.Clock, env.Now, env.Policy); err != nil {
+	if err := checkIat(statement.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return a, err
 	}
 	return next, nil

@@ -85,10 +85,10 @@ type SignedPolicy struct {
 
 // ParseSignedPolicy checks the size, form and signature of a policy. A bad signature is not an error here;
 // Check reports it. The error's kind is TooLarge or Invalid.
-func ParseSignedPolicy(raw []byte) (*SignedPolicy, error) {
+func ParseSignedPolicy(policyJWT []byte) (*SignedPolicy, error) {
 	p := new(SignedPolicy)
 	var err error
-	if p.Statement, err = parseStatement(raw, TypPolicy, &p.Policy); err != nil {
+	if p.Statement, err = parseStatement(policyJWT, TypPolicy, &p.Policy); err != nil {
 		return nil, err
 	}
 	if err := p.check(); err != nil {
@@ -105,14 +105,14 @@ func ParseSignedPolicy(raw []byte) (*SignedPolicy, error) {
 	return p, nil
 }
 
-// Check checks that p may replace the current policy, and that p's signature is valid. The argument "current" is nil for the
+// Check checks that p may replace the current policy, and that p's signature is valid. currentPolicy is nil for the
 // first policy. The error's kind is:
 //   - Conflict if p is not the next version;
 //   - Forbidden if the signer is not an accreditation key of the current policy, the country would change, or the recovery window
 //     would be shorter;
 //   - Invalid or BadSignature otherwise.
-func (p *SignedPolicy) Check(current *Policy) error {
-	if err := p.follows(current, p.Signer); err != nil {
+func (p *SignedPolicy) Check(currentPolicy *Policy) error {
+	if err := p.follows(currentPolicy, p.Signer); err != nil {
 		return err
 	}
 	return p.signature
@@ -121,8 +121,8 @@ func (p *SignedPolicy) Check(current *Policy) error {
 // CheckSuccession is like Check, for the first policy of a new operator. The root zone's board appoints such an operator. The
 // signer must be one of p's own accreditation keys, rather than a key of the current policy. The caller must check that the board
 // has named the signer.
-func (p *SignedPolicy) CheckSuccession(current *Policy) error {
-	given := *current
+func (p *SignedPolicy) CheckSuccession(currentPolicy *Policy) error {
+	given := *currentPolicy
 	given.Accreditation = p.Accreditation
 	return p.Check(&given)
 }
@@ -141,8 +141,8 @@ func (p *SignedPolicy) CheckAgain(currentVersion uint64) error {
 }
 
 // ParsePolicy calls ParseSignedPolicy and then Check, and returns the policy.
-func ParsePolicy(raw []byte, current *Policy) (*Policy, error) {
-	p, err := ParseSignedPolicy(raw)
+func ParsePolicy(policyJWT []byte, current *Policy) (*Policy, error) {
+	p, err := ParseSignedPolicy(policyJWT)
 	if err != nil {
 		return nil, err
 	}

@@ -51,11 +51,12 @@ type Outcome struct {
 	Known bool   // the object is a duplicate, and changed nothing
 }
 
-// NewReplay returns an empty history that applies the same rules as a registry whose current policy is p. It retains p without
+// NewReplay returns an empty history that applies the same rules as a registry with this policy. It retains the policy without
 // copying it.
-func NewReplay(p *Policy) *Replay {
+func NewReplay(policy *Policy) *Replay {
 	return &Replay{
-		policy: p, known: make(map[OpID]Outcome), acceptances: make(map[Digest]*AcceptanceState), keys: make(map[jws.Multikey]jws.PublicKey),
+		policy: policy, known: make(map[OpID]Outcome), acceptances: make(map[Digest]*AcceptanceState),
+		keys: make(map[jws.Multikey]jws.PublicKey),
 	}
 }
 
@@ -209,11 +210,11 @@ func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 
 // RecordAt returns the record in the operation with this seq, or nil if that operation has none. The create operation has seq 0,
 // and the numbering has no gaps. The error's kind is NotFound.
-func (r *Replay) RecordAt(seq uint64) (*Record, error) {
-	if seq >= uint64(len(r.operations)) {
-		return nil, Errorf(NotFound, "there is no operation %d in the record's history", seq)
+func (r *Replay) RecordAt(operationSeq uint64) (*Record, error) {
+	if operationSeq >= uint64(len(r.operations)) {
+		return nil, Errorf(NotFound, "there is no operation %d in the record's history", operationSeq)
 	}
-	return r.operations[seq].Operation.Record, nil
+	return r.operations[operationSeq].Operation.Record, nil
 }
 
 // Lineage returns the record's lineage, or nil before the create operation. The result must not be modified, and is outdated

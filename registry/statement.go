@@ -57,8 +57,8 @@ type Acceptance struct {
 
 // ParseStatus checks the size, form and signature of a status statement. A bad signature is not an error here;
 // Accreditation.Check reports it. The error's kind is TooLarge or Invalid.
-func ParseStatus(raw []byte) (*StatusStatement, error) {
-	s, err := ReplayStatus(raw)
+func ParseStatus(statusJWT []byte) (*StatusStatement, error) {
+	s, err := ReplayStatus(statusJWT)
 	if err != nil {
 		return nil, err
 	}
@@ -101,10 +101,10 @@ func ReplayStatus(checkedStatement []byte) (*StatusStatement, error) {
 }
 
 // ParseAcceptance checks the size and form of an acceptance. The error's kind is TooLarge or Invalid.
-func ParseAcceptance(raw []byte) (*Acceptance, error) {
+func ParseAcceptance(acceptanceJWT []byte) (*Acceptance, error) {
 	a := new(Acceptance)
 	var err error
-	if a.Statement, err = parseStatement(raw, TypAcceptance, &a.AcceptanceContent); err != nil {
+	if a.Statement, err = parseStatement(acceptanceJWT, TypAcceptance, &a.AcceptanceContent); err != nil {
 		return nil, err
 	}
 
@@ -254,8 +254,8 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 // Verify checks the signature with the key that the provider's record lists under KeyID. Pass the record of a.Iss, or nil if
 // there is none. Call Verify before looking up anything that is not public. The error's kind is Forbidden if there is no such
 // key, and BadSignature if the signature is wrong.
-func (a *Acceptance) Verify(provider *Record) error {
-	return a.verify(a.Iss, provider, a.KeyID)
+func (a *Acceptance) Verify(providerRecord *Record) error {
+	return a.verify(a.Iss, providerRecord, a.KeyID)
 }
 
 // Stands reports whether an acceptance that was logged at the given time is still valid under the provider's current record. The

@@ -63,9 +63,9 @@ func (c *Checker) Position() Position { return c.at }
 
 // Learn gives c the contents of the log's policies. The policies may come from an untrusted source, because each takes effect
 // only at the leaf that commits to it. Without any policy, c enforces the shortest recovery window that a policy may set.
-func (c *Checker) Learn(policies []proof.Entry) {
+func (c *Checker) Learn(policyEntries []proof.Entry) {
 	c.offered = map[[32]byte]proof.Entry{}
-	for _, e := range policies {
+	for _, e := range policyEntries {
 		c.offered[sha256.Sum256(append(e.Salt[:], e.JWS...))] = e
 	}
 	for i := c.learned; i < len(c.at.Policies); i++ {
@@ -98,11 +98,11 @@ func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 }
 
 // CheckRoot checks that seal, the next leaf, contains the map root that the caller has computed from the subjects.
-func (c *Checker) CheckRoot(seal merkle.Leaf, root merkle.Hash) error {
-	if sealed, _, _ := seal.AsSeal(); sealed != root {
+func (c *Checker) CheckRoot(seal merkle.Leaf, computedMapRoot merkle.Hash) error {
+	if sealed, _, _ := seal.AsSeal(); sealed != computedMapRoot {
 		return fmt.Errorf("leaf %d of the log %s seals a wrong map (the index of each record's latest change): "+
 			"it records the Merkle root %s, but replaying the entries before it gives %s",
-			c.at.Size, c.origin, sealed, root)
+			c.at.Size, c.origin, sealed, computedMapRoot)
 	}
 	return nil
 }

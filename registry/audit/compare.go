@@ -29,22 +29,22 @@ func Compare(a, b proof.Checkpoint, tilesOf func(larger proof.Checkpoint) merkle
 
 // ComparePrefix is like Compare, but takes a consistency proof instead of tiles. Checkpoints of equal size need no proof. An
 // error other than *MisbehaviourError means that the proof shows neither consistency nor a fork.
-func ComparePrefix(small, large proof.Checkpoint, consistencyProof proof.Prefix) error {
-	e := Evidence{Claim: Fork, Checkpoints: []string{small.Note, large.Note}}
+func ComparePrefix(smaller, larger proof.Checkpoint, consistencyProof proof.Prefix) error {
+	e := Evidence{Claim: Fork, Checkpoints: []string{smaller.Note, larger.Note}}
 	switch {
-	case small.Origin != large.Origin:
+	case smaller.Origin != larger.Origin:
 		return errTwoLogs
-	case small.Size == large.Size && small.Root == large.Root:
+	case smaller.Size == larger.Size && smaller.Root == larger.Root:
 		return nil
-	case small.Size == large.Size:
-		return e.proves(small, "has forked: it has signed the roots %s and %s for size %d", small.Root, large.Root, small.Size)
-	case consistencyProof.Size != small.Size || !large.BeginsWith(consistencyProof):
+	case smaller.Size == larger.Size:
+		return e.proves(smaller, "has forked: it has signed the roots %s and %s for size %d", smaller.Root, larger.Root, smaller.Size)
+	case consistencyProof.Size != smaller.Size || !larger.BeginsWith(consistencyProof):
 		return registry.Errorf(registry.Unverifiable, "the checkpoints at log sizes %d and %d cannot be compared: "+
 			"the consistency proof is missing or invalid",
-			small.Size, large.Size)
-	case consistencyProof.Root != small.Root:
+			smaller.Size, larger.Size)
+	case consistencyProof.Root != smaller.Root:
 		e.Prefix = consistencyProof
-		return e.proves(small, "has forked: its checkpoint of size %d does not begin with the one of size %d", large.Size, small.Size)
+		return e.proves(smaller, "has forked: its checkpoint of size %d does not begin with the one of size %d", larger.Size, smaller.Size)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (r *Replay) Subjects() int { return r.subjects.Len() }
 
 // Learn gives r the contents of the log's policies. The policies may come from an untrusted source, because each takes effect
 // only at the leaf that commits to it. Without any policy, r enforces the shortest recovery window that a policy may set.
-func (r *Replay) Learn(policies []proof.Entry) { r.rules.Learn(policies) }
+func (r *Replay) Learn(policyEntries []proof.Entry) { r.rules.Learn(policyEntries) }
 
 // Add checks the next leaves. Any error other than ErrUnknownType describes the rule that the log has broken.
 func (r *Replay) Add(leaves ...merkle.Leaf) error {

@@ -24,8 +24,8 @@ const (
 	leavingFlag
 )
 
-// Append appends the encoded state to b.
-func (n SubjectState) Append(b []byte) []byte {
+// Append appends the encoded state to dst.
+func (n SubjectState) Append(dst []byte) []byte {
 	var flags byte
 	if n.early {
 		flags |= earlyFlag
@@ -34,19 +34,19 @@ func (n SubjectState) Append(b []byte) []byte {
 		flags |= leavingFlag
 	}
 
-	b = binary.BigEndian.AppendUint64(b, uint64(n.changed))
-	b = binary.BigEndian.AppendUint32(b, n.next)
-	return append(b, byte(n.class), flags)
+	dst = binary.BigEndian.AppendUint64(dst, uint64(n.changed))
+	dst = binary.BigEndian.AppendUint32(dst, n.next)
+	return append(dst, byte(n.class), flags)
 }
 
 // DecodeSubjectState is the inverse of Append.
-func DecodeSubjectState(b [SubjectStateSize]byte) SubjectState {
+func DecodeSubjectState(encoded [SubjectStateSize]byte) SubjectState {
 	return SubjectState{
-		changed: int64(binary.BigEndian.Uint64(b[:8])),
-		next:    binary.BigEndian.Uint32(b[8:12]),
-		class:   class(b[12]),
-		early:   b[13]&earlyFlag != 0,
-		leaving: b[13]&leavingFlag != 0,
+		changed: int64(binary.BigEndian.Uint64(encoded[:8])),
+		next:    binary.BigEndian.Uint32(encoded[8:12]),
+		class:   class(encoded[12]),
+		early:   encoded[13]&earlyFlag != 0,
+		leaving: encoded[13]&leavingFlag != 0,
 	}
 }
 

@@ -36,10 +36,10 @@ func (c *Client) Follow(misdirectedErr error) *Client {
 
 // Home returns a client for the registry that currently holds a record: c itself, or a client found through Follow. The error's
 // kind is Misdirected if no such registry is found, for example while a passport is moving between two countries.
-func (c *Client) Home(ctx context.Context, id registry.ID) (*Client, error) {
-	_, err := c.History(ctx, id, nil, 1)
+func (c *Client) Home(ctx context.Context, recordID registry.ID) (*Client, error) {
+	_, err := c.History(ctx, recordID, nil, 1)
 	if next := c.Follow(err); next != nil {
-		return next.Home(ctx, id)
+		return next.Home(ctx, recordID)
 	}
 	if errors.Is(err, registry.Gone) {
 		err = nil
@@ -69,9 +69,9 @@ func (c *Client) followReferral(ctx context.Context, l wire.ResolveLine) wire.Re
 	return wire.ResolveLine{ID: l.ID, Status: http.StatusOK, Record: &record}
 }
 
-// SubmitWith submits a statement together with another country's bundle, which the registry needs to verify the statement. The
-// path is wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. foreignBundle is the text that Bundle returns.
+// SubmitWith submits a statement together with another country's bundle, which the registry needs to verify the statement.
+// apiPath is wire.PathAcceptances, wire.PathArrivals or wire.PathDepartures. foreignBundle is the text that Bundle returns.
 // SubmitWith returns the same errors as Submit.
-func (c *Client) SubmitWith(ctx context.Context, path, statement string, foreignBundle []byte) (Result, error) {
-	return c.submit(ctx, post(path, wire.TypeJSON, proof.Attach(statement, foreignBundle)))
+func (c *Client) SubmitWith(ctx context.Context, apiPath, statement string, foreignBundle []byte) (Result, error) {
+	return c.submit(ctx, post(apiPath, wire.TypeJSON, proof.Attach(statement, foreignBundle)))
 }

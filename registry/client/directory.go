@@ -33,8 +33,8 @@ type DirectoryEntry struct {
 }
 
 // Active returns the active organisations with the given role. It tries another node if one fails or stalls. An error means that
-// the list is incomplete: the result is then the longest partial list from any node, with at most limit entries.
-func (r Directory) Active(ctx context.Context, role registry.Role, limit int) ([]DirectoryEntry, error) {
+// the list is incomplete: the result is then the longest partial list from any node, with at most maxOrganisations entries.
+func (r Directory) Active(ctx context.Context, role registry.Role, maxOrganisations int) ([]DirectoryEntry, error) {
 	if len(r.Nodes) == 0 {
 		return nil, registry.Errorf(registry.Unavailable, "no node of the country %s is known", r.Country)
 	}
@@ -42,7 +42,7 @@ func (r Directory) Active(ctx context.Context, role registry.Role, limit int) ([
 	lists := make([][]DirectoryEntry, len(r.Nodes))
 	errs := make([]error, len(r.Nodes))
 	best := stall.TryNodesWithHedging(ctx, len(r.Nodes), 0, func(ctx context.Context, i int, alive func()) bool {
-		lists[i], errs[i] = r.activeAt(ctx, r.Nodes[i], role, limit, alive)
+		lists[i], errs[i] = r.activeAt(ctx, r.Nodes[i], role, maxOrganisations, alive)
 		return errs[i] == nil || errors.Is(errs[i], ErrTooManyOrganisations)
 	})
 

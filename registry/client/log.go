@@ -34,11 +34,11 @@ func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkp
 }
 
 // FetchTiles fetches the tiles that a Merkle proof needs from a checkpoint's log, in one round trip. To learn which tiles those
-// are, it passes blank tiles to dryRun, and dryRun must compute the proof from them. This works because the set of tiles depends
+// are, it passes blank tiles to computeProof, which must compute the proof from them. This works because the set of tiles depends
 // only on tree sizes. FetchTiles returns the same errors as Leaves.
-func (c *Client) FetchTiles(ctx context.Context, checkpoint proof.Checkpoint, dryRun func(blank merkle.Tiles)) (merkle.Tiles, error) {
+func (c *Client) FetchTiles(ctx context.Context, checkpoint proof.Checkpoint, computeProof func(blank merkle.Tiles)) (merkle.Tiles, error) {
 	set := new(tileSet)
-	dryRun(set)
+	computeProof(set)
 
 	errs := make([]error, len(set.names))
 	var work sync.WaitGroup

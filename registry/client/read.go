@@ -34,11 +34,11 @@ func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error
 	return r, nil
 }
 
-// History fetches one page of a record's operations. The page has at most limit operations, or the registry's default number if
-// limit is 0. It begins after the operation whose seq is *afterSeq. If that pointer is nil, it begins with the first operation.
-func (c *Client) History(ctx context.Context, id registry.ID, afterSeq *uint64, limit int) (wire.History, error) {
+// History fetches one page of a record's operations. The page has at most maxEntries operations, or the registry's default number if
+// maxEntries is 0. It begins after the operation whose seq is *afterSeq. If that pointer is nil, it begins with the first operation.
+func (c *Client) History(ctx context.Context, id registry.ID, afterSeq *uint64, maxEntries int) (wire.History, error) {
 	var h wire.History
-	_, err := c.do(ctx, c.read(wire.HistoryPath(id, afterSeq, limit)).expecting(formHistory, maxPage), &h)
+	_, err := c.do(ctx, c.read(wire.HistoryPath(id, afterSeq, maxEntries)).expecting(formHistory, maxPage), &h)
 	return h, err
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 // Resolve resolves any number of identifiers, in requests of up to wire.MaxResolve. It passes one result line per identifier to
-// the callback, in the order of ids. A failure for one identifier is a result, not an error. Resolve returns early if the
+// the callback, in the order of recordIDs. A failure for one identifier is a result, not an error. Resolve returns early if the
 // connection, the callback or a whole request fails.
 //
 // A resolver may rate-limit individual identifiers with status 429. Resolve retries them after their Retry-After, for up to
@@ -31,9 +31,9 @@ import (
 // If ctx has a deadline, an outage's retries take at most half of the time that remains when Resolve first sees the outage. They
 // take less if other countries are still down. When the retries end, Resolve delivers the last result for each affected
 // identifier. If ctx is cancelled, Resolve delivers none of the waiting results.
-func (c *Client) Resolve(ctx context.Context, ids []registry.ID, onResult func(wire.ResolveLine) error) error {
+func (c *Client) Resolve(ctx context.Context, recordIDs []registry.ID, onResult func(wire.ResolveLine) error) error {
 	down := outageDeadlines{}
-	for some := range slices.Chunk(ids, wire.MaxResolve) {
+	for some := range slices.Chunk(recordIDs, wire.MaxResolve) {
 		b := &resolveBatch{client: c, ids: some, each: onResult, began: time.Now(), down: down,
 			held: map[int]heldLine{}, unreachable: map[registry.ID]bool{}}
 		err := b.run(ctx)

@@ -40,15 +40,15 @@ var (
 )
 
 // PersonalData looks up a class of personal data by its exact IRI. It is safe for concurrent use.
-func PersonalData(iri string) (Term, bool) {
-	t, ok := personalData()[iri]
+func PersonalData(classIRI string) (Term, bool) {
+	t, ok := personalData()[classIRI]
 	return t, ok
 }
 
 // Purpose looks up a purpose of processing by its exact IRI. Term.Special is always false for a purpose. The function is safe for
 // concurrent use.
-func Purpose(iri string) (Term, bool) {
-	t, ok := purposes()[iri]
+func Purpose(purposeIRI string) (Term, bool) {
+	t, ok := purposes()[purposeIRI]
 	return t, ok
 }
 

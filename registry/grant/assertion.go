@@ -34,12 +34,12 @@ func Assert(signer Signer, gateIssuerURL string, now time.Time) (string, error) 
 
 // ParseAssertion checks the size, format, audience and validity period of an assertion. The error's kind
 // is TooLarge or Invalid. An error about the validity period includes the current time.
-func ParseAssertion(text, gateIssuerURL string, now time.Time) (*Assertion, error) {
+func ParseAssertion(assertionJWT, gateIssuerURL string, now time.Time) (*Assertion, error) {
 	var claims struct {
 		Sub registry.ID `json:"sub"`
 		Jti string      `json:"jti"`
 	}
-	t, err := parseJWT(text, &claims)
+	t, err := parseJWT(assertionJWT, &claims)
 	switch typ := t.header.Typ; {
 	case strings.HasPrefix(typ, "dcann") || typ == TypRequest:
 		return nil, invalid("the JWT has the wrong type, header.typ %.40q: a JWT of this type is never an assertion, "+
@@ -71,16 +71,16 @@ func ParseAssertion(text, gateIssuerURL string, now time.Time) (*Assertion, erro
 // Verify checks the signature, and returns the signing key. The client's verified record must list that key for the given use,
 // and the key must not be retired. If the assertion has no "kid" header, Verify tries every key that meets these conditions. The
 // error is KeyGone, or has the kind BadSignature.
-func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multikey, error) {
+func (a *Assertion) Verify(clientRecord *registry.Record, keyUse registry.Use) (jws.Multikey, error) {
 	if a.jwt.keyID != "" {
-		return a.jwt.verify(client, use)
+		return a.jwt.verify(clientRecord, keyUse)
 	}
 
-	if client != nil {
-		for _, k := range client.Keys {
+	if clientRecord != nil {
+		for _, k := range clientRecord.Keys {
 			named := a.jwt
 			named.keyID = k.ID
-			if key, err := named.verify(client, use); err == nil {
+			if key, err := named.verify(clientRecord, keyUse); err == nil {
 				return key, nil
 			}
 		}
@@ -88,5 +88,5 @@ func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multi
 
 	return "", Errorf(KeyGone, "the client assertion has no kid (key id), "+
 		"and its signature matches no %s key that the client %s currently uses",
-		use, a.Client)
+		keyUse, a.Client)
 }

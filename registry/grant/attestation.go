@@ -94,11 +94,11 @@ func (a Attested) Sign(signer Signer) (*Attestation, error) {
 
 // ParseAttestation checks the size and format of an attestation, and that each disclosure belongs to it. The
 // error's kind is TooLarge or Invalid.
-func ParseAttestation(text string) (*Attestation, error) {
-	if len(text) > MaxAttestation {
-		return nil, registry.Errorf(registry.TooLarge, "the attestation has %d bytes: expected at most %d", len(text), MaxAttestation)
+func ParseAttestation(sdJWT string) (*Attestation, error) {
+	if len(sdJWT) > MaxAttestation {
+		return nil, registry.Errorf(registry.TooLarge, "the attestation has %d bytes: expected at most %d", len(sdJWT), MaxAttestation)
 	}
-	parts := strings.Split(text, "~")
+	parts := strings.Split(sdJWT, "~")
 	if len(parts) < 2 || parts[len(parts)-1] != "" {
 		return nil, invalid("the attestation does not end in ~, so it is cut off or has text appended: " +
 			"expected a whole attestation (an SD-JWT), without a key binding JWT after the last ~")

@@ -47,8 +47,8 @@ func (p *Party) ActiveProvider() bool { return p.Unproved == nil && p.active(reg
 func (p *Party) ActiveAttestor() bool { return p.Unproved == nil && p.active(registry.RoleAttestor) }
 
 // Lists reports whether the party's record lists key for the given use, and the key is not retired.
-func (p *Party) Lists(key jws.Multikey, use registry.Use) bool {
-	k, ok := p.key(key, use)
+func (p *Party) Lists(key jws.Multikey, keyUse registry.Use) bool {
+	k, ok := p.key(key, keyUse)
 	return ok && k.Retired == nil
 }
 
@@ -102,12 +102,12 @@ func (a Accesses) Reading(now time.Time) bool {
 }
 
 // Add returns a copy of the accesses, with a new access that starts at the given time.
-func (a Accesses) Add(action Action, limit registry.Frequency, now time.Time) Accesses {
+func (a Accesses) Add(action Action, frequencyLimit registry.Frequency, now time.Time) Accesses {
 	if action == Read {
 		a.Read = now.Unix()
 	}
 	a.Recent = append(slices.Clip(a.Recent), now.Unix())
-	a.Recent = a.Recent[max(0, len(a.Recent)-limit.N):]
+	a.Recent = a.Recent[max(0, len(a.Recent)-frequencyLimit.N):]
 	return a
 }
 

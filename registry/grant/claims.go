@@ -70,12 +70,12 @@ func (k LinkKind) checkName(claim string) error {
 // CheckClaim checks that this kind of link allows the claim, and that the value has the claim's format. A value is a string or a
 // bool, except that an address is a map[string]any of strings. The error's kind is Invalid, and its message never includes the
 // value.
-func (k LinkKind) CheckClaim(claim string, value any) error {
-	if err := k.checkName(claim); err != nil {
+func (k LinkKind) CheckClaim(claimName string, value any) error {
+	if err := k.checkName(claimName); err != nil {
 		return err
 	}
-	if c := linkClaims[claim]; !c.valid(value) {
-		return invalid("invalid value for the claim %s: expected %s", claim, c.form)
+	if c := linkClaims[claimName]; !c.valid(value) {
+		return invalid("invalid value for the claim %s: expected %s", claimName, c.form)
 	}
 	return nil
 }

@@ -63,10 +63,10 @@ func (c Content) Sign(signer Signer) (*Grant, error) {
 }
 
 // Parse checks the size and format of a grant. The error's kind is TooLarge or Invalid.
-func Parse(text string) (*Grant, error) {
+func Parse(grantJWT string) (*Grant, error) {
 	g := new(Grant)
 	var err error
-	if g.message, err = parseStrict(text, TypGrant, &g.Content); err != nil {
+	if g.message, err = parseStrict(grantJWT, TypGrant, &g.Content); err != nil {
 		return nil, err
 	}
 	if g.KeyID, err = keyIDIn(g.message.Header().Kid, g.Iss); err != nil {
@@ -85,8 +85,8 @@ func (g *Grant) Text() string { return g.message.Compact() }
 // Verify checks the grant's signature, and returns the signing key. The passport's verified record must list that key under
 // KeyID, as a grant key. Verify accepts a retired key, because Check decides whether the grant was deposited before the key was
 // retired. The error is KeyGone, or of kind BadSignature.
-func (g *Grant) Verify(passport *registry.Record) (registry.Key, error) {
-	key, public, err := lookupKey(g.Iss, passport, g.KeyID, registry.UseGrant)
+func (g *Grant) Verify(passportRecord *registry.Record) (registry.Key, error) {
+	key, public, err := lookupKey(g.Iss, passportRecord, g.KeyID, registry.UseGrant)
 	if err == nil {
 		err = g.message.Verify(public)
 	}

@@ -78,17 +78,17 @@ func (l LinkAsk) all() []string { return slices.Concat(l.Claims, l.Optional) }
 
 // Fits checks that an attestation has the required kind, assurance level and claims. It does not verify the
 // attestation. The error's kind is Invalid.
-func (l LinkAsk) Fits(a *Attestation) error {
+func (l LinkAsk) Fits(attestation *Attestation) error {
 	switch {
-	case a.Kind != l.Kind:
-		return invalid("the identity link is of the kind %s: expected %s", a.Kind, l.Kind)
-	case a.Assurance.rank() < l.Assurance.rank():
+	case attestation.Kind != l.Kind:
+		return invalid("the identity link is of the kind %s: expected %s", attestation.Kind, l.Kind)
+	case attestation.Assurance.rank() < l.Assurance.rank():
 		return invalid("the %s identity link has too low an assurance level, %s: expected at least %s",
-			a.Kind, a.Assurance, l.Assurance)
+			attestation.Kind, attestation.Assurance, l.Assurance)
 	}
 	for _, claim := range l.Claims {
-		if _, ok := a.Claims[claim]; !ok {
-			return invalid("the %s link lacks the claim %s", a.Kind, claim)
+		if _, ok := attestation.Claims[claim]; !ok {
+			return invalid("the %s link lacks the claim %s", attestation.Kind, claim)
 		}
 	}
 	return nil

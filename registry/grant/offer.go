@@ -77,9 +77,9 @@ func (l Listing) Sign(signer Signer, now time.Time, validFor time.Duration) (*Of
 }
 
 // ParseOffer checks the size and format of an offer. The error's kind is TooLarge or Invalid.
-func ParseOffer(text string) (*Offer, error) {
+func ParseOffer(offerJWT string) (*Offer, error) {
 	var c offerClaims
-	m, err := parseStrict(text, TypOffer, &c)
+	m, err := parseStrict(offerJWT, TypOffer, &c)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func ParseOffer(text string) (*Offer, error) {
 
 	o := &Offer{Listing: Listing{Ask{RedirectURI: c.RedirectURI}, c.ID, c.Title, c.Tags}, Company: c.Iss,
 		Issued: time.Unix(c.Iat, 0), Expires: time.Unix(c.Exp, 0), message: m}
-	if o.jwt, err = parseJWT(text, &struct{}{}); err != nil {
+	if o.jwt, err = parseJWT(offerJWT, &struct{}{}); err != nil {
 		return nil, err
 	}
 	if err := o.readDetails(c.Details); err != nil {

@@ -68,10 +68,10 @@ func (c ReceiptContent) Sign(signer Signer) (*Receipt, error) {
 }
 
 // ParseReceipt checks the size and format of a receipt. The error's kind is TooLarge or Invalid.
-func ParseReceipt(text string) (*Receipt, error) {
+func ParseReceipt(receiptJWT string) (*Receipt, error) {
 	r := new(Receipt)
 	var err error
-	if r.message, err = parseStrict(text, TypReceipt, &r.ReceiptContent); err != nil {
+	if r.message, err = parseStrict(receiptJWT, TypReceipt, &r.ReceiptContent); err != nil {
 		return nil, err
 	}
 	if r.KeyID, err = keyIDIn(r.message.Header().Kid, r.Iss); err != nil {
@@ -91,8 +91,8 @@ func (r *Receipt) Text() string { return r.message.Compact() }
 // for receipts dated up to its retirement. The error is KeyGone, or of kind BadSignature.
 //
 // A record does not list removed keys, so use VerifyAt for a receipt that may predate a key rotation.
-func (r *Receipt) Verify(provider *registry.Record) error {
-	key, public, err := lookupKey(r.Iss, provider, r.KeyID, registry.UseSign)
+func (r *Receipt) Verify(providerRecord *registry.Record) error {
+	key, public, err := lookupKey(r.Iss, providerRecord, r.KeyID, registry.UseSign)
 	if err != nil {
 		return err
 	}

@@ -82,12 +82,12 @@ func (a Ask) Sign(company Signer, now time.Time, validFor time.Duration) (*Reque
 // ParseLink parses a link that contains a request, or a bare request JWT. It ignores the quotes,
 // brackets and line breaks that mail clients and terminals add. It returns the same errors as
 // ParseRequest.
-func ParseLink(link string) (*Request, error) {
-	if len(link) > 2*MaxText {
-		return nil, registry.Errorf(registry.TooLarge, "the link has %d bytes: expected at most %d", len(link), 2*MaxText)
+func ParseLink(requestLink string) (*Request, error) {
+	if len(requestLink) > 2*MaxText {
+		return nil, registry.Errorf(registry.TooLarge, "the link has %d bytes: expected at most %d", len(requestLink), 2*MaxText)
 	}
 
-	text := strings.Trim(strings.Join(strings.Fields(link), ""), "\ufeff\"'<>“”‘’().,")
+	text := strings.Trim(strings.Join(strings.Fields(requestLink), ""), "\ufeff\"'<>“”‘’().,")
 	if _, fragment, ok := strings.Cut(text, "#"); ok {
 		values, _ := url.ParseQuery(fragment)
 		text = values.Get("request")
@@ -103,9 +103,9 @@ func ParseLink(link string) (*Request, error) {
 }
 
 // ParseRequest checks the size and format of a request. The error's kind is TooLarge or Invalid.
-func ParseRequest(text string) (*Request, error) {
+func ParseRequest(requestJWT string) (*Request, error) {
 	var c requestClaims
-	t, err := parseJWT(text, &c)
+	t, err := parseJWT(requestJWT, &c)
 	switch typ := t.header.Typ; {
 	case typ != "" && typ != "jwt" && typ != TypRequest:
 		return nil, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", typ, TypRequest)
@@ -291,8 +291,8 @@ func (r *Request) Approve(provider registry.ID, strandPaths []string, companyEpo
 
 // Approved returns the redirect URL for an approved request, which gives the company the grant's provider and ID. For a request
 // with SignIn, use SignedIn.
-func (r *Request) Approved(g *Grant) string {
-	return r.redirectURL("&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name))
+func (r *Request) Approved(signedGrant *Grant) string {
+	return r.redirectURL("&provider=" + url.QueryEscape(string(signedGrant.Aud)) + "&grant=" + string(signedGrant.Name))
 }
 
 // Denied returns the redirect URL for a request that the holder declined.

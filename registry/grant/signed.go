@@ -34,11 +34,11 @@ const skew = int64(ClockSkew / time.Second)
 type Name string
 
 // ParseName checks the format of a grant or receipt ID. The error's kind is Invalid.
-func ParseName(s string) (Name, error) {
-	if _, err := jws.ParseName(s); err != nil {
+func ParseName(grantOrReceiptID string) (Name, error) {
+	if _, err := jws.ParseName(grantOrReceiptID); err != nil {
 		return "", err
 	}
-	return Name(s), nil
+	return Name(grantOrReceiptID), nil
 }
 
 // Signer is a private key, together with two identifiers: the ID of the record that lists the key, and the key's ID within that

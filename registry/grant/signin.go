@@ -68,15 +68,15 @@ func (a Ask) SignInAlone() bool {
 }
 
 // SignedIn returns the redirect URL that signs the holder in at the company. The signer must use one of the passport's grant
-// keys. g is the grant that covers the request, or nil if only a sign-in was requested. SignedIn returns the same errors as
+// keys. optionalGrant covers the request, or is nil if only a sign-in was requested. SignedIn returns the same errors as
 // ParseSignIn.
-func (r *Request) SignedIn(holder Signer, g *Grant, now time.Time) (string, error) {
+func (r *Request) SignedIn(holder Signer, optionalGrant *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
 	answer := ""
-	if g != nil {
-		c.Provider = g.Aud
-		c.Grant = g.Name
-		answer = "&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name)
+	if optionalGrant != nil {
+		c.Provider = optionalGrant.Aud
+		c.Grant = optionalGrant.Name
+		answer = "&provider=" + url.QueryEscape(string(optionalGrant.Aud)) + "&grant=" + string(optionalGrant.Name)
 	}
 	s, err := c.Sign(holder)
 	if err != nil {
@@ -97,10 +97,10 @@ func (c SignInContent) Sign(holder Signer) (*SignIn, error) {
 }
 
 // ParseSignIn checks the size and format of a sign-in. The error's kind is TooLarge or Invalid.
-func ParseSignIn(text string) (*SignIn, error) {
+func ParseSignIn(signInJWT string) (*SignIn, error) {
 	s := new(SignIn)
 	var err error
-	if s.message, err = parseStrict(text, TypSignIn, &s.SignInContent); err != nil {
+	if s.message, err = parseStrict(signInJWT, TypSignIn, &s.SignInContent); err != nil {
 		return nil, err
 	}
 	if s.KeyID, err = keyIDIn(s.message.Header().Kid, s.Iss); err != nil {
@@ -142,15 +142,15 @@ func (c *SignInContent) Until() time.Time { return time.Unix(c.Exp+skew, 0) }
 
 // Answers checks that the sign-in is for this request, and valid now. It does not check the signature or the grant. The
 // error is Expired, or of kind Invalid.
-func (c *SignInContent) Answers(r *Request, now time.Time) error {
+func (c *SignInContent) Answers(request *Request, now time.Time) error {
 	switch {
-	case c.Aud != r.Company:
-		return invalid("the sign-in is for %s, but the request came from another company, %s", c.Aud, r.Company)
-	case c.Nonce != r.Nonce:
+	case c.Aud != request.Company:
+		return invalid("the sign-in is for %s, but the request came from another company, %s", c.Aud, request.Company)
+	case c.Nonce != request.Nonce:
 		return invalid("the sign-in has the nonce of another request, so it does not answer this one")
-	case c.Grant == "" && !r.SignInAlone():
+	case c.Grant == "" && !request.SignInAlone():
 		return invalid("the sign-in names no grant, but the company's request asks for one")
-	case c.Grant != "" && r.SignInAlone():
+	case c.Grant != "" && request.SignInAlone():
 		return invalid("the sign-in names a grant, but the company's request asks for none")
 	case !now.Before(c.Until()):
 		return Errorf(Expired, "the sign-in expired at %s, and the time here is %s: sign in again", date(c.Exp), date(now.Unix()))
@@ -162,8 +162,8 @@ func (c *SignInContent) Answers(r *Request, now time.Time) error {
 
 // Verify checks the signature, and returns the signing key. The passport's verified record must list that key as a grant key, and
 // the key must not be retired. The error is KeyGone, or of kind BadSignature.
-func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
-	key, public, err := lookupKey(s.Iss, passport, s.KeyID, registry.UseGrant)
+func (s *SignIn) Verify(passportRecord *registry.Record) (jws.Multikey, error) {
+	key, public, err := lookupKey(s.Iss, passportRecord, s.KeyID, registry.UseGrant)
 	switch {
 	case err != nil:
 		return "", err

@@ -104,10 +104,10 @@ func (p Permission) shapesInWords() string {
 }
 
 // MonthInWords formats a month such as "2026-01" as "January 2026". It returns any other string unchanged.
-func MonthInWords(month string) string {
-	t, err := time.Parse("2006-01", month)
+func MonthInWords(yearMonth string) string {
+	t, err := time.Parse("2006-01", yearMonth)
 	if err != nil {
-		return month
+		return yearMonth
 	}
 	return t.Format("January 2006")
 }

@@ -16,13 +16,13 @@ const MaxDepth = 16
 
 var strictJSON = json.RejectUnknownMembers(true)
 
-// DecodeJSON decodes data into v, which points to a zero value. data must be one JSON text with nothing after it. DecodeJSON
+// DecodeJSON decodes data into target, which points to a zero value. data must be one JSON text with nothing after it. DecodeJSON
 // rejects everything that two parsers could interpret differently (RFC 7493):
 //
 //   - invalid UTF-8, and escapes of half a surrogate pair;
 //   - duplicate members, unknown members, and members that differ from a known one only by case;
 //   - null; a missing value must be left out instead;
-//   - numbers that are not written as integers (1.0, 1e3, -0), or do not fit v's type;
+//   - numbers that are not written as integers (1.0, 1e3, -0), or do not fit target's type;
 //   - nesting deeper than [MaxDepth].
 //
 // An absent member leaves its field unchanged, so the caller detects missing members by their zero value. A field needs a pointer
@@ -34,11 +34,11 @@ var strictJSON = json.RejectUnknownMembers(true)
 //
 // The error's kind is Invalid, and its message gives the location as a JSON pointer (RFC 6901). The caller must limit the size of
 // data. Time and memory are linear in that size.
-func DecodeJSON(data []byte, v any) error {
+func DecodeJSON(data []byte, target any) error {
 	if at, what := scanJSON(data); what != "" {
 		return invalid("%s%s", pointerAt(data, at), what)
 	}
-	if err := json.Unmarshal(data, v, strictJSON); err != nil {
+	if err := json.Unmarshal(data, target, strictJSON); err != nil {
 		return jsonError(err)
 	}
 	return nil

@@ -203,20 +203,20 @@ func (k PublicKey) IsZero() bool { return k.alg == "" }
 // String returns the Multikey.
 func (k PublicKey) String() string { return string(k.text) }
 
-// Verify checks the signature sig over signingInput. The error's kind is BadSignature.
-func (k PublicKey) Verify(signingInput, sig []byte) error {
-	if err := k.checkForm(sig); err != nil {
+// Verify checks the signature over signingInput. The error's kind is BadSignature.
+func (k PublicKey) Verify(signingInput, signature []byte) error {
+	if err := k.checkForm(signature); err != nil {
 		return err
 	}
 
 	var ok bool
 	switch k.alg {
 	case Ed25519:
-		ok = ed25519.Verify(k.ed, signingInput, sig)
+		ok = ed25519.Verify(k.ed, signingInput, signature)
 	case ES256:
 		digest := sha256.Sum256(signingInput)
-		r := new(big.Int).SetBytes(sig[:32])
-		s := new(big.Int).SetBytes(sig[32:])
+		r := new(big.Int).SetBytes(signature[:32])
+		s := new(big.Int).SetBytes(signature[32:])
 		ok = ecdsa.Verify(k.p256, digest[:], r, s)
 	}
 

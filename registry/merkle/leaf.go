@@ -74,13 +74,13 @@ type Leaf struct{ b [LeafSize]byte }
 
 // NewLeaf returns the leaf for a log entry other than a seal. unixMillis is the registry time. The
 // commitment is SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
-func NewLeaf(t LeafType, subject Key, seq uint64, unixMillis int64, commitment [32]byte) (Leaf, error) {
-	if t == TypeSeal {
+func NewLeaf(leafType LeafType, subject Key, seq uint64, unixMillis int64, commitment [32]byte) (Leaf, error) {
+	if leafType == TypeSeal {
 		return Leaf{}, errorf(Invalid,
 			"internal error: the log entry has type %d, which is reserved for seals and cannot record a change",
-			t)
+			leafType)
 	}
-	return newLeaf(t, subject, seq, unixMillis, commitment)
+	return newLeaf(leafType, subject, seq, unixMillis, commitment)
 }
 
 // NewSeal returns a seal leaf. mapRoot is the map's root after all leaves before the seal. The error's kind is Invalid.
@@ -99,20 +99,20 @@ func newLeaf(t LeafType, subject Key, seq uint64, time int64, commitment [32]byt
 }
 
 // ParseLeaf parses and validates the 82 bytes of a leaf. The error's kind is Invalid.
-func ParseLeaf(b []byte) (Leaf, error) {
-	if len(b) != LeafSize {
-		return Leaf{}, errorf(Invalid, "the log entry has %d bytes: expected %d", len(b), LeafSize)
+func ParseLeaf(encoded []byte) (Leaf, error) {
+	if len(encoded) != LeafSize {
+		return Leaf{}, errorf(Invalid, "the log entry has %d bytes: expected %d", len(encoded), LeafSize)
 	}
 
-	l := Leaf{[LeafSize]byte(b)}
+	l := Leaf{[LeafSize]byte(encoded)}
 	switch {
-	case b[0] > leafVersion:
-		return Leaf{}, errorf(Invalid, "%v", formatversion.Check("the leaf", int(b[0]), leafVersion))
-	case b[0] != leafVersion:
-		return Leaf{}, errorf(Invalid, "the log entry has format version %d: expected %d", b[0], leafVersion)
+	case encoded[0] > leafVersion:
+		return Leaf{}, errorf(Invalid, "%v", formatversion.Check("the leaf", int(encoded[0]), leafVersion))
+	case encoded[0] != leafVersion:
+		return Leaf{}, errorf(Invalid, "the log entry has format version %d: expected %d", encoded[0], leafVersion)
 	case !l.Type().known():
 		return Leaf{}, errorf(Invalid, "the log entry has type %d, which is not known", l.Type())
-	case binary.BigEndian.Uint64(b[atTime:]) > math.MaxInt64:
+	case binary.BigEndian.Uint64(encoded[atTime:]) > math.MaxInt64:
 		return Leaf{}, errorf(Invalid, "the log entry's time is out of range: 2^63 ms or more after 1970")
 	case l.Type() == TypeSeal && l.Commitment() != [32]byte{}:
 		return Leaf{}, errorf(Invalid, "the log's seal entry is malformed: it must end in 32 zero bytes")

@@ -108,25 +108,25 @@ func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
 
 // ProveInclusion returns the inclusion proof for the leaf at the given index. CheckInclusion verifies such a proof. The error's
 // kind is Invalid if there is no such leaf, and Damaged if the tiles do not match the root.
-func (l Log) ProveInclusion(index int64, tiles Tiles) ([]Hash, error) {
-	if index < 0 || index >= l.size {
-		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", index, l.size)
+func (l Log) ProveInclusion(leafIndex int64, tiles Tiles) ([]Hash, error) {
+	if leafIndex < 0 || leafIndex >= l.size {
+		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", leafIndex, l.size)
 	}
 
 	r := reader{tiles}
-	proof, err := tlog.ProveRecord(l.size, index, r)
+	proof, err := tlog.ProveRecord(l.size, leafIndex, r)
 	if err != nil {
-		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
+		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", leafIndex, err)
 	}
 
-	leaf, err := r.ReadHashes([]int64{tlog.StoredHashIndex(0, index)})
+	leaf, err := r.ReadHashes([]int64{tlog.StoredHashIndex(0, leafIndex)})
 	if err != nil {
-		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
+		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", leafIndex, err)
 	}
-	if tlog.CheckRecord(proof, l.size, l.Root(), index, leaf[0]) != nil {
+	if tlog.CheckRecord(proof, l.size, l.Root(), leafIndex, leaf[0]) != nil {
 		return nil, errorf(Damaged, "the stored log is damaged: its hashes do not match its root hash at size %d, "+
 			"so leaf %d cannot be proved",
-			l.size, index)
+			l.size, leafIndex)
 	}
 	return proof, nil
 }
@@ -158,20 +158,20 @@ func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
 
 // CheckInclusion verifies an inclusion proof. The proof must show that the log with this size and root has the given leaf at the
 // given index. The error's kind is Unproven.
-func CheckInclusion(proof []Hash, logSize int64, root Hash, index int64, leaf Leaf) error {
-	if logSize > maxSize || tlog.CheckRecord(proof, logSize, root, index, leaf.Hash()) != nil {
-		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, logSize)
+func CheckInclusion(proof []Hash, logSize int64, root Hash, leafIndex int64, leaf Leaf) error {
+	if logSize > maxSize || tlog.CheckRecord(proof, logSize, root, leafIndex, leaf.Hash()) != nil {
+		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", leafIndex, logSize)
 	}
 	return nil
 }
 
-// CheckConsistency verifies a consistency proof. The proof must show that the log with this size and root extends the log with
+// CheckConsistency verifies a consistency proof. The proof must show that the log with newSize and newRoot extends the log with
 // oldSize and oldRoot. The error's kind is Unproven. The check always fails if oldSize is 0. That case needs no proof, because
 // every log extends the empty log.
-func CheckConsistency(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
-	if size > maxSize || tlog.CheckTree(proof, size, root, oldSize, oldRoot) != nil {
+func CheckConsistency(proof []Hash, newSize int64, newRoot Hash, oldSize int64, oldRoot Hash) error {
+	if newSize > maxSize || tlog.CheckTree(proof, newSize, newRoot, oldSize, oldRoot) != nil {
 		return errorf(Unproven, "the consistency proof is invalid: "+
-			"it does not show that the log of size %d is the beginning of the log of size %d", oldSize, size)
+			"it does not show that the log of size %d is the beginning of the log of size %d", oldSize, newSize)
 	}
 	return nil
 }

@@ -33,9 +33,9 @@ type Rows interface {
 	Next() (Key, Row, error)
 }
 
-// SaveBucketFunc stores a bucket's hash under the bucket's name, which has 1 to 33 bytes. If h is zero, it deletes the entry
+// SaveBucketFunc stores a bucket's hash under the bucket's name, which has 1 to 33 bytes. If bucketHash is zero, it deletes the entry
 // instead. It must not retain name.
-type SaveBucketFunc func(name []byte, h Hash) error
+type SaveBucketFunc func(name []byte, bucketHash Hash) error
 
 // Change sets a subject's new opening. The zero Opening removes the subject from the map.
 type Change struct {
@@ -60,12 +60,12 @@ func (t tree) memoryBytes() int64 {
 	return pairBytes + t.below[0].memoryBytes() + t.below[1].memoryBytes()
 }
 
-// BucketRange returns the first and the last possible key of the bucket that contains k. To change k, Update needs only the rows
-// in this range, so a caller can prefetch them.
-func (m Map) BucketRange(k Key) (first, last Key) {
+// BucketRange returns the first and the last possible key of the bucket that contains subjectKey. To change that subject, Update
+// needs only the rows in this range, so a caller can prefetch them.
+func (m Map) BucketRange(subjectKey Key) (first, last Key) {
 	var p prefix
 	for t := m.top; t.below != nil; {
-		bit := k.bit(p.bits)
+		bit := subjectKey.bit(p.bits)
 		t = t.below[bit]
 		p = p.next(bit)
 	}

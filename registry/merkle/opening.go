@@ -72,8 +72,8 @@ type Opening struct {
 // openingSize is the length of an encoded opening: count 8 ‖ status 1 ‖ chain 32.
 const openingSize = 8 + 1 + 32
 
-// AfterLeaf returns the subject's opening after one more leaf. The leaf must not be a seal. Next does not check whether the registry's
-// rules allow the leaf.
+// AfterLeaf returns the subject's opening after one more leaf. The leaf must not be a seal. AfterLeaf does not check whether the
+// registry's rules allow the leaf.
 func (o Opening) AfterLeaf(l Leaf) Opening {
 	var b [32 + LeafSize]byte
 	copy(b[:], o.Chain[:])

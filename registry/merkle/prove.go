@@ -15,14 +15,14 @@ const stepSize = 1 + 32
 // when the snapshot was taken.
 //
 // The error's kind is Damaged if the rows do not match the map.
-func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
+func (m Map) Prove(subjectKey Key, rows Rows) ([]byte, error) {
 	var steps []byte
 	t := m.top
 	p := prefix{}
 	for t.below != nil {
-		side := k.bit(p.bits)
+		side := subjectKey.bit(p.bits)
 		switch aside := t.below[1-side].hash; {
-		case t.below[side].hash == Hash{}: // k's side is empty, so this level has no inner node
+		case t.below[side].hash == Hash{}: // subjectKey's side is empty, so this level has no inner node
 			side = 1 - side
 		case aside != Hash{}:
 			steps = appendStep(steps, p.bits, aside)
@@ -43,11 +43,11 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	for len(found) > 1 {
 		bit, at := divide(found)
 		parts := [2][]subject{found[:at], found[at:]}
-		side := k.bit(bit)
+		side := subjectKey.bit(bit)
 		steps = appendStep(steps, bit, hashOf(parts[1-side]))
 		found = parts[side]
 	}
-	return append(found[0].proofHead(k), steps...), nil
+	return append(found[0].proofHead(subjectKey), steps...), nil
 }
 
 func appendStep(steps []byte, bit int, aside Hash) []byte {
@@ -70,7 +70,7 @@ func (s *subject) proofHead(k Key) []byte {
 // root.
 //
 // The error's kind is Invalid for a malformed proof, and Unproven for a proof of another subject or root.
-func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
+func VerifyMapProof(proof []byte, root Hash, subjectKey Key) (Opening, error) {
 	if len(proof) == 0 {
 		return Opening{}, errorf(Invalid, "the Merkle map proof is empty")
 	}
@@ -88,17 +88,17 @@ func VerifyMapProof(proof []byte, root Hash, k Key) (Opening, error) {
 		if o.Count == 0 {
 			return Opening{}, errorf(Invalid, "the Merkle map proof is invalid: it shows an item that has no log entries")
 		}
-		if err := checkPath(rest[openingSize:], root, k, k, o.ValueHash()); err != nil {
+		if err := checkPath(rest[openingSize:], root, subjectKey, subjectKey, o.ValueHash()); err != nil {
 			return Opening{}, err
 		}
 		return o, nil
-	case form == proofAbsent && len(rest) >= len(k)+len(root):
+	case form == proofAbsent && len(rest) >= len(subjectKey)+len(root):
 		other := Key(rest)
-		value := Hash(rest[len(k):])
-		if other == k {
+		value := Hash(rest[len(subjectKey):])
+		if other == subjectKey {
 			return Opening{}, errorf(Unproven, "the Merkle proof of absence is invalid: it shows that the item is in the map")
 		}
-		return Opening{}, checkPath(rest[len(k)+len(root):], root, k, other, value)
+		return Opening{}, checkPath(rest[len(subjectKey)+len(root):], root, subjectKey, other, value)
 	}
 	return Opening{}, errorf(Invalid, "the Merkle map proof is malformed: its length of %d bytes does not fit its type code %d",
 		len(proof), form)

@@ -10,7 +10,7 @@ import (
 type Key [32]byte
 
 // RecordKey returns the key of a passport or an organisation, given its identifier (did:dcann:…).
-func RecordKey(id string) Key { return sha256.Sum256([]byte(id)) }
+func RecordKey(recordID string) Key { return sha256.Sum256([]byte(recordID)) }
 
 // StrandKey returns the key of a passport's strand. Only someone who knows the disclosure can compute it.
 func StrandKey(passport, disclosure string) Key {

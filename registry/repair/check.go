@@ -22,8 +22,8 @@ func (n NeededRepairs) IsEmpty() bool { return n == NeededRepairs{} }
 
 func (n NeededRepairs) String() string { return strings.Trim(n.Owner+"; "+n.Operator, "; ") }
 
-// LacksHistory reports whether an active or deactivated record was proved without its history. Check needs the history to
-// identify signers.
+// LacksHistory reports whether an active or deactivated record was proved without its history. Mark.RepairsNeededFor needs the
+// history to identify signers.
 func LacksHistory(record *proof.Subject) bool {
 	return record.History() == nil && (record.Status() == registry.Active || record.Status() == registry.Deactivated)
 }

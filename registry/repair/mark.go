@@ -54,9 +54,9 @@ func digestOf[T ~string | ~[]byte](text T) digest {
 	return digest(sum[:len(digest{})])
 }
 
-// MarkOf returns the mark of a record that was proved at the checkpoint c.
-func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
-	m := Mark{Opening: record.Opening, TimelineNumber: c.Epoch}
+// MarkOf returns the mark of a record that was proved at the checkpoint.
+func MarkOf(record *proof.Subject, checkpoint proof.Checkpoint) Mark {
+	m := Mark{Opening: record.Opening, TimelineNumber: checkpoint.Epoch}
 	history := record.History()
 	if history == nil {
 		return m
@@ -66,7 +66,7 @@ func MarkOf(record *proof.Subject, c proof.Checkpoint) Mark {
 	// operation as the owner's key.
 	lineage := history.Lineage()
 	strongest := history.InForce().Rotation[0]
-	if oldest, ok := lineage.OldestUndoable(registry.MillisOf(c.Time), history.Window()); ok {
+	if oldest, ok := lineage.OldestUndoable(registry.MillisOf(checkpoint.Time), history.Window()); ok {
 		strongest = oldest.First
 	}
 
@@ -112,10 +112,10 @@ var arrival = merkle.Opening{Count: 1}
 // IsForDestinationCountry reports whether m came from ForDestinationCountry, in which case its TimelineNumber is meaningless.
 func (m Mark) IsForDestinationCountry() bool { return m.Opening == arrival }
 
-// IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. The argument "abroad" is the
+// IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. destinationMark is the
 // mark from that country. The result is true only if that mark ends with the same transfer or with a later operation.
-func (m Mark) IsMoveSupersededBy(abroad Mark) bool {
-	return m.operation.Leaving && (abroad.operation.Name == m.operation.Name || abroad.operation.Iat > m.operation.Iat)
+func (m Mark) IsMoveSupersededBy(destinationMark Mark) bool {
+	return m.operation.Leaving && (destinationMark.operation.Name == m.operation.Name || destinationMark.operation.Iat > m.operation.Iat)
 }
 
 // Before reports whether m is from an earlier timeline than other, or from an earlier point in the same timeline.
@@ -148,16 +148,16 @@ func (m Mark) Bytes() []byte {
 }
 
 // ParseMark decodes the output of Mark.Bytes.
-func ParseMark(raw []byte) (m Mark, _ error) {
-	end := len(raw) - crc32.Size
-	if end < 1 || binary.BigEndian.Uint32(raw[end:]) != crc32.ChecksumIEEE(raw[:end]) {
+func ParseMark(encoded []byte) (m Mark, _ error) {
+	end := len(encoded) - crc32.Size
+	if end < 1 || binary.BigEndian.Uint32(encoded[end:]) != crc32.ChecksumIEEE(encoded[:end]) {
 		return m, ErrDamaged
 	}
-	if err := formatversion.Check("the stored summary of a record", int(raw[0]), format); err != nil {
+	if err := formatversion.Check("the stored summary of a record", int(encoded[0]), format); err != nil {
 		return m, err
 	}
 
-	rest := raw[1:end]
+	rest := encoded[1:end]
 	for _, part := range m.parts() {
 		if len(rest) == 0 && part == any(&m.status) {
 			break

@@ -17,14 +17,14 @@ type Line struct {
 }
 
 // Lines iterates over a UTF-8 file of records, in bounded memory. It skips a byte order mark, blank lines and signature lines. An
-// invalid line is reported in Line.Bad, and iteration continues. A read error from r is yielded as an error, and ends the
+// invalid line is reported in Line.Bad, and iteration continues. A read error from ndjsonFile is yielded as an error, and ends the
 // sequence.
 //
 // If a month is given, records from other months are invalid. The file of an undated shape holds one record, so any further
 // record is invalid.
-func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
+func (s Shape) Lines(ndjsonFile io.Reader, yearMonth string) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
-		in := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n"))
+		in := bufio.NewReaderSize(ndjsonFile, MaxLine+len("\ufeff\r\n"))
 		records := 0
 		end := false
 		for number := 1; !end; number++ {
@@ -32,7 +32,7 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 			if number == 1 {
 				text = bytes.TrimPrefix(text, []byte("\ufeff"))
 			}
-			line := s.judge(text, month)
+			line := s.judge(text, yearMonth)
 			for err == bufio.ErrBufferFull {
 				line = Line{Bad: errTooLong}
 				_, err = in.ReadSlice('\n')

@@ -43,8 +43,8 @@ var schemas embed.FS
 func All() []Shape { return slices.Clone(all) }
 
 // Find returns the shape with this name.
-func Find(name string) (Shape, bool) {
-	if i := slices.IndexFunc(all, func(s Shape) bool { return s.Name == name }); i >= 0 {
+func Find(shapeName string) (Shape, bool) {
+	if i := slices.IndexFunc(all, func(s Shape) bool { return s.Name == shapeName }); i >= 0 {
 		return all[i], true
 	}
 	return Shape{}, false

@@ -37,14 +37,14 @@ type Signed struct {
 
 // Sign returns the given lines, followed by their signature line. The last given line must end in a line feed. Sign sets V, Iss
 // and S256.
-func (s Signed) Sign(signer grant.Signer, lines []byte) ([]byte, error) {
-	if !bytes.HasSuffix(lines, []byte("\n")) {
+func (s Signed) Sign(signer grant.Signer, recordLines []byte) ([]byte, error) {
+	if !bytes.HasSuffix(recordLines, []byte("\n")) {
 		return nil, registry.Errorf(registry.Invalid, "the lines to sign do not end in a line feed")
 	}
 
 	s.V = 1
 	s.Iss = signer.ID
-	s.S256 = registry.DigestOf(sha256.Sum256(lines))
+	s.S256 = registry.DigestOf(sha256.Sum256(recordLines))
 	payload, err := json.Marshal(s)
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (s Signed) Sign(signer grant.Signer, lines []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return fmt.Appendf(slices.Clip(lines), "{\"dcann_signature\":%q}\n", m.Compact()), nil
+	return fmt.Appendf(slices.Clip(recordLines), "{\"dcann_signature\":%q}\n", m.Compact()), nil
 }
 
 // Signature is a parsed signature whose payload matches its file. It may be forged until Verify has accepted it.
@@ -70,15 +70,15 @@ var signatureLine = regexp.MustCompile(`^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[
 // "passport" argument identifies the holder whose vault stores the file. A signature is false if it is malformed, or was made for
 // other lines, another passport or another shape. CutSignature then returns the lines, and an error with the reason
 // FalseSignature.
-func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
-	trimmed := bytes.TrimRight(file, " \t\r\n")
+func (s Shape) CutSignature(fileContent []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
+	trimmed := bytes.TrimRight(fileContent, " \t\r\n")
 	start := bytes.LastIndexByte(trimmed, '\n') + 1
 	found := signatureLine.FindSubmatch(trimmed[start:])
 	if found == nil {
-		return file, nil, nil
+		return fileContent, nil, nil
 	}
 
-	lines = file[:start]
+	lines = fileContent[:start]
 	sig, err := parseSignature(found[1])
 	switch {
 	case err != nil:

@@ -42,7 +42,7 @@ const (
 const ScopePrefix = "grant:"
 
 // ScopeOf returns the scope for accessing data under the given grant.
-func ScopeOf(name grant.Name) Scope { return Scope(ScopePrefix + name) }
+func ScopeOf(grantID grant.Name) Scope { return Scope(ScopePrefix + grantID) }
 
 // Metadata is a gate's description of itself (RFC 8414).
 type Metadata struct {

@@ -28,8 +28,8 @@ func FormatDigest(sha256Sum []byte) string {
 
 // ParseDigest returns the SHA-256 in HeaderDigest, or nil if there is none. It ignores other algorithms. The error's reason is
 // Invalid.
-func ParseDigest(h http.Header) (sum []byte, err error) {
-	for member := range strings.SplitSeq(strings.Join(h.Values(HeaderDigest), ","), ",") {
+func ParseDigest(header http.Header) (sum []byte, err error) {
+	for member := range strings.SplitSeq(strings.Join(header.Values(HeaderDigest), ","), ",") {
 		member, _, _ = strings.Cut(member, ";")
 		algorithm, value, _ := strings.Cut(strings.TrimSpace(member), "=")
 		if !strings.EqualFold(algorithm, "sha-256") {

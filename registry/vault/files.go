@@ -232,9 +232,10 @@ func (s *Session) WalkByFolder(ctx context.Context, strandPath string) (files []
 	return s.walk(ctx, strandPath, "")
 }
 
-// FilesWithPrefix is like Files, but returns only the names that begin with prefix, such as "purchase/" or "purchase/2026-03.".
-func (s *Session) FilesWithPrefix(ctx context.Context, strandPath, prefix string) ([]Item, error) {
-	files, _, err := s.walk(ctx, strandPath, prefix)
+// FilesWithPrefix is like Files, but returns only the names that begin with namePrefix, such as "purchase/" or
+// "purchase/2026-03.".
+func (s *Session) FilesWithPrefix(ctx context.Context, strandPath, namePrefix string) ([]Item, error) {
+	files, _, err := s.walk(ctx, strandPath, namePrefix)
 	return files, err
 }
 

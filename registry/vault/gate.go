@@ -47,17 +47,17 @@ func (g *Gate) CheckSize(fileBytes int64) error {
 	return nil
 }
 
-// Discover returns a client for a provider's gate. The argument "record" must be the provider's verified record. Discover takes
+// Discover returns a client for a provider's gate. providerRecord must have been verified. Discover takes
 // the issuer and token URLs only from that record. Anybody can register someone else's URL, so the gate's metadata must also name
 // this provider. A company should first check that the provider is active.
 //
 // The provider chooses the address, so the transport should come from package federation/fetch. Redirects are never followed.
-func Discover(ctx context.Context, provider registry.ID, record *registry.Record, transport http.RoundTripper) (*Gate, error) {
-	if record == nil || len(record.Endpoints) == 0 {
+func Discover(ctx context.Context, provider registry.ID, providerRecord *registry.Record, transport http.RoundTripper) (*Gate, error) {
+	if providerRecord == nil || len(providerRecord.Endpoints) == 0 {
 		return nil, grant.Errorf(grant.ProviderInactive, "cannot find the gate: "+
 			"%s is not a provider with an endpoint (a URL) in its registry record", provider)
 	}
-	g := &Gate{Provider: provider, Issuer: record.Endpoints[0].URL, transport: transport}
+	g := &Gate{Provider: provider, Issuer: providerRecord.Endpoints[0].URL, transport: transport}
 	u, err := url.Parse(g.Issuer)
 	if err != nil {
 		return nil, grant.Errorf(WrongGate, "the endpoint of %s: %v", provider, err)
@@ -99,11 +99,11 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 // DiscoverLast is like Discover, but falls back to the last known endpoints if the provider has deactivated its record. In that
 // case the Gate refuses to upload files, because somebody else may own the address by now. The holder can still fetch, delete and
 // revoke.
-func DiscoverLast(ctx context.Context, provider registry.ID, party grant.Party, transport http.RoundTripper) (*Gate, error) {
-	if party.Record != nil {
-		return Discover(ctx, provider, party.Record, transport)
+func DiscoverLast(ctx context.Context, provider registry.ID, providerParty grant.Party, transport http.RoundTripper) (*Gate, error) {
+	if providerParty.Record != nil {
+		return Discover(ctx, provider, providerParty.Record, transport)
 	}
-	g, err := Discover(ctx, provider, &registry.Record{Endpoints: party.LastEndpoints}, transport)
+	g, err := Discover(ctx, provider, &registry.Record{Endpoints: providerParty.LastEndpoints}, transport)
 	if err == nil {
 		g.closed = true
 	}
@@ -211,7 +211,9 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 
 // RetryAfter returns the delay in the Retry-After header, which may be seconds or a date (RFC 9110). It returns 0 without the
 // header.
-func RetryAfter(h http.Header) time.Duration { return httpheader.ParseRetryAfter(h, time.Now()) }
+func RetryAfter(responseHeader http.Header) time.Duration {
+	return httpheader.ParseRetryAfter(responseHeader, time.Now())
+}
 
 // sized is a request body and its length, which is -1 if unknown.
 type sized struct {

@@ -19,29 +19,31 @@ const (
 
 // CheckName validates a file name relative to a folder, such as "2026/march.json". It rejects names that could be interpreted as
 // another path, either by an upstream server or by a file system to which the file is copied. The error's reason is Invalid.
-func CheckName(name string) error {
-	if strings.Contains(name, "%") && encodedDots.MatchString(name) {
+func CheckName(fileName string) error {
+	if strings.Contains(fileName, "%") && encodedDots.MatchString(fileName) {
 		return grant.Errorf(Invalid, "file name %.80q: a path segment must not consist only of %%2e, "+
-			"which some servers would decode again", name)
+			"which some servers would decode again", fileName)
 	}
-	return CheckStoredName(StoredName(name))
+	return CheckStoredName(StoredName(fileName))
 }
 
 var encodedDots = regexp.MustCompile(`(?i)(^|/)\.*%2e(\.|%2e)*(/|$)`)
 
 // CheckStoredName is like CheckName, for a name in its stored form, as found in a listing or at an upstream.
-func CheckStoredName(name string) error {
-	refuse := func(what string) error { return grant.Errorf(Invalid, "file name %.80q: %s", ShownName(name), what) }
+func CheckStoredName(fileName string) error {
+	refuse := func(what string) error {
+		return grant.Errorf(Invalid, "file name %.80q: %s", ShownName(fileName), what)
+	}
 	switch {
-	case len(name) > MaxName:
+	case len(fileName) > MaxName:
 		return refuse("the name is too long: expected at most 1024 bytes")
-	case !utf8.ValidString(name) || strings.ContainsFunc(name, unsafe) || strings.Contains(name, `\`):
+	case !utf8.ValidString(fileName) || strings.ContainsFunc(fileName, unsafe) || strings.Contains(fileName, `\`):
 		return refuse("the name must be UTF-8 without control characters or backslashes")
-	case StoredName(name) != name:
+	case StoredName(fileName) != fileName:
 		return refuse("the name must have no % before two hexadecimal digits, which some servers would decode again")
 	}
 
-	for segment := range strings.SplitSeq(name, "/") {
+	for segment := range strings.SplitSeq(fileName, "/") {
 		beforeParameters, _, _ := strings.Cut(segment, ";")
 		if len(segment) > MaxSegment {
 			return refuse("a part of the name is too long: expected at most 255 bytes between two slashes, " +
@@ -65,14 +67,14 @@ const storedPercent = "\u2052" // ⁒
 
 // StoredName returns the form of a name that URLs and listings use: "a%20b" becomes "a⁒20b". Session converts names
 // automatically.
-func StoredName(name string) string { return replaceBeforeHex(name, "%", storedPercent) }
+func StoredName(shownName string) string { return replaceBeforeHex(shownName, "%", storedPercent) }
 
 // ShownName is the inverse of StoredName.
-func ShownName(stored string) string {
-	if shown := replaceBeforeHex(stored, storedPercent, "%"); shown != stored && !encodedDots.MatchString(shown) {
+func ShownName(storedName string) string {
+	if shown := replaceBeforeHex(storedName, storedPercent, "%"); shown != storedName && !encodedDots.MatchString(shown) {
 		return shown
 	}
-	return stored
+	return storedName
 }
 
 func replaceBeforeHex(name, old, with string) string {

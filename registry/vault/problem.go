@@ -80,10 +80,10 @@ func StatusOf(r grant.Reason) int {
 }
 
 // ReasonOf returns the reason that an HTTP status implies at any web server, or "".
-func ReasonOf(status int) grant.Reason {
+func ReasonOf(httpStatus int) grant.Reason {
 	for _, r := range []grant.Reason{Invalid, Unauthorised, NotFound, WrongMethod, Conflict, Precondition, TooLarge, BadRange,
 		RateLimited, Full} {
-		if statuses[r] == status {
+		if statuses[r] == httpStatus {
 			return r
 		}
 	}

@@ -141,8 +141,8 @@ func (s *Session) pages(get func(query string) (next string, err error)) error {
 
 // Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. The invitation may be
 // empty.
-func (s *Session) Place(ctx context.Context, strandID, invitation string) (Place, error) {
-	return s.putPlace(ctx, strandID, PlaceRequest{Invitation: invitation})
+func (s *Session) Place(ctx context.Context, strandID, invitationCode string) (Place, error) {
+	return s.putPlace(ctx, strandID, PlaceRequest{Invitation: invitationCode})
 }
 
 // Disclose sends the gate a strand's disclosure for the folder with this ID. When adding a strand, call Disclose after the

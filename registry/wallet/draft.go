@@ -41,15 +41,15 @@ func follow(history *registry.Replay, act registry.Act) *Draft {
 
 // Sign signs the draft with a rotation key, and dates it with the given time. A registry compares that time with its own clock.
 // An error from the signer is returned unchanged. All other errors are of kind Invalid or TooLarge.
-func (d *Draft) Sign(key jws.Signer, now time.Time) (*registry.Operation, error) {
+func (d *Draft) Sign(rotationKey jws.Signer, now time.Time) (*registry.Operation, error) {
 	content := d.Content
 	content.Iat = now.Unix()
-	return content.Sign(key, d.Disclosures...)
+	return content.Sign(rotationKey, d.Disclosures...)
 }
 
 // Letter signs the draft, like Sign, and wraps the operation in a Letter for an Outbox.
-func (d *Draft) Letter(key jws.Signer, now time.Time) (Letter, error) {
-	op, err := d.Sign(key, now)
+func (d *Draft) Letter(rotationKey jws.Signer, now time.Time) (Letter, error) {
+	op, err := d.Sign(rotationKey, now)
 	if err != nil {
 		return Letter{}, err
 	}
@@ -58,8 +58,8 @@ func (d *Draft) Letter(key jws.Signer, now time.Time) (Letter, error) {
 
 // Pad adds a new passport's initial strands, and hides their number among decoys. The decoys are made with the given key. A
 // wallet with that key can later tell them from strands.
-func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
-	own, err := decoysOf(key)
+func (d *Draft) Pad(decoyKey jws.PrivateKey, strands ...registry.Disclosure) error {
+	own, err := decoysOf(decoyKey)
 	if err != nil {
 		return err
 	}
@@ -74,8 +74,8 @@ func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 // AddStrand adds a strand to the record. If the record has a decoy that was made with the given key, the strand replaces that
 // decoy. Save a private strand's disclosure with Dir.KeepStrand before submitting the operation, because a registry may withhold
 // the disclosure. The error's kind is Invalid if the passport is full.
-func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error {
-	own, err := decoysOf(key)
+func (d *Draft) AddStrand(decoyKey jws.PrivateKey, strand registry.Disclosure) error {
+	own, err := decoysOf(decoyKey)
 	if err != nil {
 		return err
 	}
@@ -89,8 +89,8 @@ func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error 
 
 // RemoveStrand replaces a strand with a decoy made with the given key. The error's kind is Invalid if the record has no strand
 // with this digest.
-func (d *Draft) RemoveStrand(key jws.PrivateKey, strand registry.Digest) error {
-	own, err := decoysOf(key)
+func (d *Draft) RemoveStrand(decoyKey jws.PrivateKey, strand registry.Digest) error {
+	own, err := decoysOf(decoyKey)
 	if err != nil {
 		return err
 	}
