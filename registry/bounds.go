@@ -18,12 +18,12 @@ const (
 type Days int
 
 // ParseDays accepts only the form that String writes. The error's kind is Invalid.
-func ParseDays(s string) (Days, error) {
-	number, begins := strings.CutPrefix(s, "P")
+func ParseDays(isoDuration string) (Days, error) {
+	number, begins := strings.CutPrefix(isoDuration, "P")
 	number, ends := strings.CutSuffix(number, "D")
 	n, ok := parseCount(number, maxDays)
 	if !begins || !ends || !ok {
-		return 0, invalid("%.24q: expected 1 to %d days, written like P90D", s, maxDays)
+		return 0, invalid("%.24q: expected 1 to %d days, written like P90D", isoDuration, maxDays)
 	}
 	return Days(n), nil
 }

@@ -88,8 +88,8 @@ func KindOf(err error) Kind {
 }
 
 // Errorf returns an *Error of this kind. It does not wrap the errors among args.
-func Errorf(k Kind, format string, args ...any) error {
-	return &Error{Kind: k, Detail: fmt.Sprintf(format, args...), Cause: cause.FromFormatArgs(args...)}
+func Errorf(kind Kind, format string, args ...any) error {
+	return &Error{Kind: kind, Detail: fmt.Sprintf(format, args...), Cause: cause.FromFormatArgs(args...)}
 }
 
 func invalid(format string, args ...any) error { return Errorf(Invalid, format, args...) }

@@ -7,19 +7,19 @@ import "fmt"
 // record's identifier.
 type Home func(ID) Country
 
-// Of returns the country in which record id is currently registered. h may be nil.
-func (h Home) Of(id ID) Country {
+// Of returns the country in which the record is currently registered. h may be nil.
+func (h Home) Of(recordID ID) Country {
 	if h == nil {
-		return id.Country()
+		return recordID.Country()
 	}
-	return h(id)
+	return h(recordID)
 }
 
-// Check returns a Misdirected error unless record id is currently registered in the given country.
-func (h Home) Check(id ID, expectedCountry Country) error {
-	if c := h.Of(id); c != expectedCountry {
+// Check returns a Misdirected error unless the record is currently registered in the given country.
+func (h Home) Check(recordID ID, expectedCountry Country) error {
+	if c := h.Of(recordID); c != expectedCountry {
 		return &Error{Kind: Misdirected, Country: c, Detail: fmt.Sprintf("%s belongs to country %s: this is the registry of %s",
-			id, c, expectedCountry)}
+			recordID, c, expectedCountry)}
 	}
 	return nil
 }

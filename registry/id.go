@@ -13,12 +13,12 @@ type Country string
 
 // ParseCountry checks only the form: two letters a–z. It does not check whether the code exists. The error's
 // kind is Invalid.
-func ParseCountry(s string) (Country, error) {
+func ParseCountry(countryCode string) (Country, error) {
 	letter := func(c byte) bool { return 'a' <= c && c <= 'z' }
-	if len(s) != 2 || !letter(s[0]) || !letter(s[1]) {
-		return "", invalid("country %.8q: expected two lower-case letters of ISO 3166-1", s)
+	if len(countryCode) != 2 || !letter(countryCode[0]) || !letter(countryCode[1]) {
+		return "", invalid("country %.8q: expected two lower-case letters of ISO 3166-1", countryCode)
 	}
-	return Country(s), nil
+	return Country(countryCode), nil
 }
 
 // UserAssigned reports whether c is a user-assigned code. These codes are for test networks and never enter
@@ -52,7 +52,7 @@ func (o OpID) Digest() [32]byte {
 }
 
 // OpIDOf returns the OpID that encodes this digest. It is the inverse of OpID.Digest.
-func OpIDOf(digest [32]byte) OpID { return OpID(jws.FormatName(digest)) }
+func OpIDOf(operationDigest [32]byte) OpID { return OpID(jws.FormatName(operationDigest)) }
 
 // ID identifies a passport or an organisation: did:dcann:<country>:<suffix>, always 69 characters. The ID does not say which of
 // the two it identifies; only the record does.
@@ -138,7 +138,9 @@ func (d Digest) Bytes() (sum [32]byte) {
 }
 
 // DigestOf returns the digest with these bytes. It is the inverse of Digest.Bytes.
-func DigestOf(sum [32]byte) Digest { return Digest(base64.RawURLEncoding.EncodeToString(sum[:])) }
+func DigestOf(sha256Sum [32]byte) Digest {
+	return Digest(base64.RawURLEncoding.EncodeToString(sha256Sum[:]))
+}
 
 // Millis is registry time in milliseconds since 1970 UTC. All log entries written by one Raft entry have the same time, and a
 // later Raft entry has a strictly later time.

@@ -43,7 +43,7 @@ type keyEnd struct {
 }
 
 // KeyringOf builds an organisation's keyring from its operations, which must be in order.
-func KeyringOf(operations []Accepted) (ring Keyring) {
+func KeyringOf(orgHistory []Accepted) (ring Keyring) {
 	type name struct {
 		id  string
 		key jws.Multikey
@@ -52,7 +52,7 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 	ends := map[jws.Multikey]keyEnd{}
 	removed := map[name]bool{}
 	var listed []Key
-	for _, o := range operations {
+	for _, o := range orgHistory {
 		if o.Undone {
 			continue
 		}
@@ -148,8 +148,8 @@ type Logged struct {
 
 // Logged describes how an acceptance of one of this passport's strands entered the log. logCountry is the country that
 // logged the acceptance, and loggedAt is the time of the log entry.
-func (l *Lineage) Logged(a *Acceptance, logCountry Country, loggedAt Millis) Logged {
-	return Logged{Time: loggedAt, Abroad: a.Iss.Country() != logCountry,
+func (l *Lineage) Logged(acceptance *Acceptance, logCountry Country, loggedAt Millis) Logged {
+	return Logged{Time: loggedAt, Abroad: acceptance.Iss.Country() != logCountry,
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == loggedAt })}
 }
 

@@ -100,39 +100,39 @@ func (v Verified) Next() Lineage { return v.next }
 // Undone returns the operations that this operation undoes, oldest first. It is empty unless the operation is a recovery.
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
-// Check validates op, which must come from ParseOperation, against the lineage of its record. l is nil if there is no such
+// Check validates nextOp, which must come from ParseOperation, against the lineage of its record. l is nil if there is no such
 // record. The checks run in the order of the list in registry/FORMAT.md, beginning at HTTP status 421. The caller must first call
 // Home.Check, then detect duplicate operations (status 200), and only then call Check. Check does no I/O except through env.
 //
 // The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature or Quota (with
 // RetryAfter). An error from env.RecordAt is returned unchanged.
-func (l *Lineage) Check(op *Operation, env Env) (Verified, error) {
-	if err := env.Home.After(l).Check(op.ID, env.Policy.Country); err != nil {
+func (l *Lineage) Check(nextOp *Operation, env Env) (Verified, error) {
+	if err := env.Home.After(l).Check(nextOp.ID, env.Policy.Country); err != nil {
 		return Verified{}, err
 	}
-	if op.Act == Create {
-		return l.checkCreate(op, env)
+	if nextOp.Act == Create {
+		return l.checkCreate(nextOp, env)
 	}
 
-	if err := l.checkContinuation(op); err != nil {
+	if err := l.checkContinuation(nextOp); err != nil {
 		return Verified{}, err
 	}
-	v, base, err := l.extend(op, env)
+	v, base, err := l.extend(nextOp, env)
 	if err != nil {
 		return Verified{}, err
 	}
 
-	if op.signature != nil {
-		return Verified{}, op.signature
+	if nextOp.signature != nil {
+		return Verified{}, nextOp.signature
 	}
-	if err := op.checkAgainstState(l, base, env); err != nil {
+	if err := nextOp.checkAgainstState(l, base, env); err != nil {
 		return Verified{}, err
 	}
-	if err := checkIat(op.Iat, env.Clock, env.Now, env.Policy); err != nil {
+	if err := checkIat(nextOp.Iat, env.Clock, env.Now, env.Policy); err != nil {
 		return Verified{}, err
 	}
 
-	if err := v.next.count(op, v.undone, env); err != nil {
+	if err := v.next.count(nextOp, v.undone, env); err != nil {
 		return Verified{}, err
 	}
 	return v, nil

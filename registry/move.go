@@ -91,13 +91,13 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	}
 }
 
-// Close returns the lineage after the source registry has closed a moving passport at time now. The error's kind is Conflict.
-func (l *Lineage) Close(now Millis, recoveryWindow time.Duration) (Lineage, error) {
+// Close returns the lineage after the source registry has closed a moving passport. The error's kind is Conflict.
+func (l *Lineage) Close(movedAwayAt Millis, recoveryWindow time.Duration) (Lineage, error) {
 	if !l.Leaving() {
 		return Lineage{}, Errorf(Conflict, "the passport is not moving to another country: without a transfer operation, "+
 			"it cannot be marked as moved")
 	}
-	if now <= l.Updated.Add(recoveryWindow) {
+	if movedAwayAt <= l.Updated.Add(recoveryWindow) {
 		return Lineage{}, Errorf(Conflict,
 			"the passport cannot be closed as moved abroad yet, because its transfer is not final: a transfer can be undone for %s",
 			recoveryWindow)
@@ -108,7 +108,7 @@ func (l *Lineage) Close(now Millis, recoveryWindow time.Duration) (Lineage, erro
 	next.Stack = nil
 	next.Recent = nil
 	next.Moves = slices.Clone(l.Moves)
-	next.Moves[len(next.Moves)-1].Closed = now
+	next.Moves[len(next.Moves)-1].Closed = movedAwayAt
 	return next, nil
 }
 
@@ -140,9 +140,9 @@ type Arrival struct {
 }
 
 // ParseArrival checks the size and form of an arrival. The error's kind is TooLarge or Invalid.
-func ParseArrival(raw []byte) (a *Arrival, err error) {
+func ParseArrival(signedArrival []byte) (a *Arrival, err error) {
 	a = new(Arrival)
-	if a.Statement, err = parseStatement(raw, TypArrival, &a.ArrivalContent); err != nil {
+	if a.Statement, err = parseStatement(signedArrival, TypArrival, &a.ArrivalContent); err != nil {
 		return nil, err
 	}
 
@@ -266,8 +266,8 @@ func (l *Lineage) Steps() iter.Seq[Step] {
 }
 
 // Close records that the source registry has closed the moving passport. It returns the error from Lineage.Close.
-func (r *Replay) Close(now Millis) error {
-	next, err := r.lineage.Close(now, r.Window())
+func (r *Replay) Close(movedAwayAt Millis) error {
+	next, err := r.lineage.Close(movedAwayAt, r.Window())
 	if err == nil {
 		r.lineage = &next
 	}
@@ -276,8 +276,8 @@ func (r *Replay) Close(now Millis) error {
 
 // Arrive records that the passport has arrived at its destination. Set the destination's policy first. It returns the error from
 // Lineage.Arrive.
-func (r *Replay) Arrive(a *Arrival, now Millis) error {
-	next, err := r.lineage.Arrive(a, Env{Home: r.home, Now: now, Policy: r.policy, InForce: r.InForce()})
+func (r *Replay) Arrive(arrival *Arrival, arrivedAt Millis) error {
+	next, err := r.lineage.Arrive(arrival, Env{Home: r.home, Now: arrivedAt, Policy: r.policy, InForce: r.InForce()})
 	if err == nil {
 		r.lineage = &next
 	}

@@ -57,7 +57,9 @@ type Operation struct {
 //
 // ParseOperation returns no error for a bad signature. Lineage.Check reports the bad signature later, because registry/FORMAT.md
 // gives other errors precedence.
-func ParseOperation(raw []byte) (*Operation, error) { return parseOperation(raw, parseMultikey) }
+func ParseOperation(signedOp []byte) (*Operation, error) {
+	return parseOperation(signedOp, parseMultikey)
+}
 
 // parseOperation is like ParseOperation, but uses the given function to parse public keys.
 func parseOperation(raw []byte, keys parseKey) (*Operation, error) {
@@ -245,6 +247,6 @@ func (op *Operation) RecordJSON() jsontext.Value { return op.record }
 
 // ParseStored rebuilds an operation from the decoded parts of its JWS, as the state stores them. Like ReplayOperation, it does
 // not validate them again. The result has no disclosures.
-func ParseStored(header, payload, signature []byte) (*Operation, error) {
-	return build(jws.FromParts(header, payload, signature), nil)
+func ParseStored(jwsHeader, jwsPayload, jwsSignature []byte) (*Operation, error) {
+	return build(jws.FromParts(jwsHeader, jwsPayload, jwsSignature), nil)
 }

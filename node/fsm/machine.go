@@ -38,11 +38,11 @@ type Machine struct {
 	applying  atomic.Bool  // ApplyBatch is running
 }
 
-// New returns the FSM for the state st, which lives in dir. If dir is nil, the node can neither send nor install
+// New returns the FSM for the state store, which lives in stateDir. If stateDir is nil, the node can neither send nor install
 // snapshots.
-func New(st *state.Store, dir *Dir, node Node) *Machine {
-	m := &Machine{st: st, node: node, snaps: &SnapshotStore{st: st, dir: dir, node: node}}
-	index, _ := st.AppliedIndexAndTerm()
+func New(store *state.Store, stateDir *Dir, node Node) *Machine {
+	m := &Machine{st: store, node: node, snaps: &SnapshotStore{st: store, dir: stateDir, node: node}}
+	index, _ := store.AppliedIndexAndTerm()
 	m.applied.advance(index)
 	return m
 }

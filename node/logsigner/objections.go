@@ -135,9 +135,9 @@ func (s *ObjectionStore) ForOrigin(origin string) []Objection {
 
 // BlockingObjections returns the objections that forbid signing a log. It considers the stored objections and the ones just
 // received from witnesses. It does not store the received ones.
-func (s *ObjectionStore) BlockingObjections(origin string, received ...Objection) []Objection {
+func (s *ObjectionStore) BlockingObjections(origin string, justReceived ...Objection) []Objection {
 	all := s.ForOrigin(origin)
-	for _, o := range received {
+	for _, o := range justReceived {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
 			o.Generation = all[i].Generation + 1 // the stored objection has ended, so this is a new one
 		}
@@ -173,11 +173,11 @@ func (s *ObjectionStore) Add(newObjections ...Objection) error {
 
 // Overrule dismisses a witness's unproved objection to a log, until that witness cosigns the log again. The error's kind is
 // NotFound if the witness has no objection, and Conflict if the witness's objection is proved.
-func (s *ObjectionStore) Overrule(origin, witness string) error {
-	all := slices.DeleteFunc(s.ForOrigin(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
+func (s *ObjectionStore) Overrule(logOrigin, witnessName string) error {
+	all := slices.DeleteFunc(s.ForOrigin(logOrigin), func(o Objection) bool { return o.Witness != witnessName || o.Ended })
 	if len(all) == 0 {
 		return registry.Errorf(registry.NotFound, "this node has no objection from the witness %.80q: "+
-			"run the command on a voter, with a name that dcann cluster status shows", witness)
+			"run the command on a voter, with a name that dcann cluster status shows", witnessName)
 	}
 
 	for i, o := range all {

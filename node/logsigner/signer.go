@@ -68,9 +68,9 @@ func (s *Signer) Sign(c proof.Checkpoint, log StoredLog) (string, error) {
 	return s.SignWithConfigIndex(c, log, 0)
 }
 
-// SignWithConfigIndex is like Sign, and also records configIndex in the guard file, for LastSignedCheckpoint. configIndex is the
+// SignWithConfigIndex is like Sign, and also records raftConfigIndex in the guard file, for LastSignedCheckpoint. It is the
 // Raft index of the cluster's current configuration, or 0 if it is unknown.
-func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, configIndex uint64) (string, error) {
+func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, raftConfigIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
 		return "", err
@@ -88,8 +88,8 @@ func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, configIn
 	}
 
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
-	if configIndex > 0 {
-		guard = fmt.Appendf(guard, membersFormat, guardVersion, configIndex)
+	if raftConfigIndex > 0 {
+		guard = fmt.Appendf(guard, membersFormat, guardVersion, raftConfigIndex)
 	}
 	if err := vfsutil.Replace(s.GuardPath, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
@@ -123,8 +123,8 @@ func (s *Signer) SignEmptyCheckpoint(origin string) (string, error) {
 }
 
 // LastSignedCheckpointSize returns the size of the last checkpoint that this node has signed in the given timeline, or 0.
-func (s *Signer) LastSignedCheckpointSize(timeline uint64) int64 {
-	if last := s.LastSignedCheckpoint(); last != nil && last.TimelineNumber == timeline {
+func (s *Signer) LastSignedCheckpointSize(timelineNumber uint64) int64 {
+	if last := s.LastSignedCheckpoint(); last != nil && last.TimelineNumber == timelineNumber {
 		return last.Size
 	}
 	return 0

@@ -112,11 +112,11 @@ func parseCerts(text []byte) ([]*x509.Certificate, error) {
 
 // PEM returns the certificate and the private key (PKCS #8) as PEM. Every node gets the certificate as its CA
 // file; no node gets the key.
-func (a *CertificateAuthority) PEM() (cert, key []byte, err error) {
-	if key, err = keyToPEM(a.key); err != nil {
+func (a *CertificateAuthority) PEM() (certPEM, keyPEM []byte, err error) {
+	if keyPEM, err = keyToPEM(a.key); err != nil {
 		return nil, nil, err
 	}
-	return certToPEM(a.cert), key, nil
+	return certToPEM(a.cert), keyPEM, nil
 }
 
 // IssueCertificate creates a key and a certificate for the named node, both as PEM. The certificate allows server and client

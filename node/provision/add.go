@@ -15,10 +15,10 @@ type AddNodesPlan struct {
 	voters []member // the new nodes inherit these voters' settings
 }
 
-// PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. dir must be
+// PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. clusterDir must be
 // absolute.
-func PlanAddNodes(env Dependencies, dir string, newNodes []Node, options NodeOptions) (*AddNodesPlan, error) {
-	d, err := Open(env, dir)
+func PlanAddNodes(deps Dependencies, clusterDir string, newNodes []Node, options NodeOptions) (*AddNodesPlan, error) {
+	d, err := Open(deps, clusterDir)
 	if err != nil {
 		return nil, err
 	}
@@ -29,11 +29,11 @@ func PlanAddNodes(env Dependencies, dir string, newNodes []Node, options NodeOpt
 	if err := d.takeCheckpointKey(voters); err != nil {
 		return nil, err
 	}
-	d.extras.inherit(env, voters)
+	d.extras.inherit(deps, voters)
 	if err := d.apply(options); err != nil {
 		return nil, err
 	}
-	if err := checkInheritedKeys(env, voters, d.members, d.inheritedKeys(newNodes, options)); err != nil {
+	if err := checkInheritedKeys(deps, voters, d.members, d.inheritedKeys(newNodes, options)); err != nil {
 		return nil, err
 	}
 

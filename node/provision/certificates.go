@@ -8,15 +8,15 @@ import (
 
 // ReadNodeCertificates returns the certificate of each node in a cluster directory, keyed by node name. It does not need the CA's
 // private key.
-func ReadNodeCertificates(env Dependencies, dir string) (map[string]wire.NodeCertificate, error) {
-	paths, err := nodeFilesIn(dir)
+func ReadNodeCertificates(deps Dependencies, clusterDir string) (map[string]wire.NodeCertificate, error) {
+	paths, err := nodeFilesIn(clusterDir)
 	if err != nil {
 		return nil, err
 	}
 
 	stored := map[string]wire.NodeCertificate{}
 	for _, path := range paths {
-		c, err := env.ReadConfig(path)
+		c, err := deps.ReadConfig(path)
 		if err != nil {
 			return nil, err
 		}

@@ -36,8 +36,8 @@ type CountryOptions struct {
 
 // GenerateCountry generates the keys and settings of all of a country's servers, and the root zone's first proposal. It writes
 // nothing.
-func GenerateCountry(env Dependencies, o CountryOptions) (*ClusterDir, *board.Proposal, error) {
-	d := planCluster(env, o.Dir, nodesOf(o.Servers), "registry."+o.Domain)
+func GenerateCountry(deps Dependencies, o CountryOptions) (*ClusterDir, *board.Proposal, error) {
+	d := planCluster(deps, o.Dir, nodesOf(o.Servers), "registry."+o.Domain)
 	entry := federation.Country{Code: o.Code, Operator: o.Operator, Contact: o.Contact}
 	err := d.found(string(o.Code), "", o.CheckpointKey, func(p *registry.Policy) error {
 		entry.Accreditation = p.Accreditation
@@ -61,7 +61,7 @@ func GenerateCountry(env Dependencies, o CountryOptions) (*ClusterDir, *board.Pr
 		return nil, nil, err
 	}
 
-	p, err := o.propose(env, entry, keys)
+	p, err := o.propose(deps, entry, keys)
 	if err != nil {
 		return nil, nil, errtag.Usage(err)
 	}

@@ -29,14 +29,14 @@ type CountryDir struct {
 }
 
 // OpenCountryDir finds the servers in a country's directory.
-func OpenCountryDir(env Dependencies, dir string) (*CountryDir, error) {
+func OpenCountryDir(deps Dependencies, dir string) (*CountryDir, error) {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server Server) bool { return server.First })
 	if first < 0 {
 		return nil, errtag.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
 			"put the first server's directory back", dir, settingsDir)
 	}
-	return &CountryDir{env: env, dir: dir, servers: servers, first: first}, nil
+	return &CountryDir{env: deps, dir: dir, servers: servers, first: first}, nil
 }
 
 // PublishZone publishes the root zone from the first proposal, signed with the first server's online key. It does nothing if the
@@ -71,9 +71,9 @@ type ServerArchives struct {
 	contents [][]byte // in the order of Paths
 }
 
-// BuildArchives copies the published zone's root file to each node's directory, and then calls validate on the node's settings
+// BuildArchives copies the published zone's root file to each node's directory, and then calls validateConfig on the node's settings
 // file. It returns the archives without writing them.
-func (c *CountryDir) BuildArchives(validate func(configFile string) error) (*ServerArchives, error) {
+func (c *CountryDir) BuildArchives(validateConfig func(configFile string) error) (*ServerArchives, error) {
 	all := &ServerArchives{RootFile: filepath.Join(c.dir, publishedDir, federation.RoleFile("root", 1))}
 	root, err := os.ReadFile(all.RootFile)
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *CountryDir) BuildArchives(validate func(configFile string) error) (*Ser
 		if err := replaceFile(filepath.Join(c.dir, server.Name, extraFiles["zone-root"]), root, 0o644); err != nil {
 			return nil, err
 		}
-		if err := validate(filepath.Join(c.dir, server.Name, nodeFile)); err != nil {
+		if err := validateConfig(filepath.Join(c.dir, server.Name, nodeFile)); err != nil {
 			return nil, err
 		}
 

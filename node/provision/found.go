@@ -31,13 +31,13 @@ type ClusterOptions struct {
 }
 
 // NewClusterDir generates the keys and settings of a new registry. It writes nothing.
-func NewClusterDir(env Dependencies, o ClusterOptions) (*ClusterDir, error) {
+func NewClusterDir(deps Dependencies, o ClusterOptions) (*ClusterDir, error) {
 	if err := logsigner.CheckOriginHost(o.LogHost); err != nil {
 		return nil, errtag.Usage(err)
 	}
-	d := planCluster(env, o.Dir, o.Plan, o.LogHost)
+	d := planCluster(deps, o.Dir, o.Plan, o.LogHost)
 	if n := len(d.founders); n%2 == 0 {
-		env.Notify("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
+		deps.Notify("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
 			n, n/2-1, n-1)
 	}
 

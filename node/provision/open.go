@@ -27,8 +27,8 @@ type member struct {
 
 // Open reads a cluster directory and the nodes in it. dir must be absolute. Open reads the country and the founding members from
 // the first node's file, and does not check that the other files agree.
-func Open(env Dependencies, dir string) (*ClusterDir, error) {
-	d := newCluster(env, dir)
+func Open(deps Dependencies, dir string) (*ClusterDir, error) {
+	d := newCluster(deps, dir)
 	var err error
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {
 		return nil, errtag.Usagef("%v: expected a directory that dcann cluster init made", err)
@@ -43,7 +43,7 @@ func Open(env Dependencies, dir string) (*ClusterDir, error) {
 		return nil, err
 	}
 	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrEncrypted) {
-		if key, err = env.Keys.Decrypt(authorityKeyFile, key); err != nil {
+		if key, err = deps.Keys.Decrypt(authorityKeyFile, key); err != nil {
 			return nil, errtag.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}
@@ -57,7 +57,7 @@ func Open(env Dependencies, dir string) (*ClusterDir, error) {
 	}
 	var members []member
 	for _, file := range found {
-		c, err := env.ReadConfig(file)
+		c, err := deps.ReadConfig(file)
 		if err != nil {
 			return nil, err
 		}

@@ -10,16 +10,16 @@ import (
 )
 
 // KubernetesSecretFiles returns the files of all nodes in a cluster directory, for one Kubernetes Secret. They are keyed by their
-// file names in a pod. dir must be absolute.
-func KubernetesSecretFiles(env Dependencies, dir string) (map[string][]byte, error) {
-	paths, err := nodeFilesIn(dir)
+// file names in a pod. clusterDir must be absolute.
+func KubernetesSecretFiles(deps Dependencies, clusterDir string) (map[string][]byte, error) {
+	paths, err := nodeFilesIn(clusterDir)
 	if err != nil {
 		return nil, err
 	}
 
 	s := secret{data: map[string][]byte{}, sources: map[string]string{}}
 	for _, path := range paths {
-		if err := s.addNode(env, path); err != nil {
+		if err := s.addNode(deps, path); err != nil {
 			return nil, err
 		}
 	}

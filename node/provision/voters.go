@@ -17,17 +17,19 @@ import (
 )
 
 // RenderSettingsWithVoters returns the text of a node's settings file with the voter list replaced. It validates the text as
-// "dcann serve" would, and writes nothing. The cluster argument is the leader's view, or empty if the voters did not come from
-// the leader.
-func RenderSettingsWithVoters(env Dependencies, path string, voters []peerrpc.Peer, cluster wire.Overview) (text []byte, changed bool, err error) {
-	before, err := env.ReadConfig(path)
+// "dcann serve" would, and writes nothing. leaderView is empty if the voters did not come from the leader.
+func RenderSettingsWithVoters(
+	deps Dependencies, path string, voters []peerrpc.Peer, leaderView wire.Overview,
+) (text []byte, changed bool, err error) {
+	before, err := deps.ReadConfig(path)
 	if err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
-	if cluster.Country != "" && before.Country != "" && string(before.Country) != cluster.Country {
-		return nil, false, errtag.Usagef("%s is for country %s, but the cluster is the registry of %s", path, before.Country, cluster.Country)
+	if leaderView.Country != "" && before.Country != "" && string(before.Country) != leaderView.Country {
+		return nil, false, errtag.Usagef("%s is for country %s, but the cluster is the registry of %s",
+			path, before.Country, leaderView.Country)
 	}
-	if err := checkListed(before.Nodes, cluster.Nodes); err != nil {
+	if err := checkListed(before.Nodes, leaderView.Nodes); err != nil {
 		return nil, false, fmt.Errorf("%s: %w", path, err)
 	}
 	if FormatPeersCommaSeparated(before.Nodes) == FormatPeersCommaSeparated(voters) {
@@ -50,7 +52,7 @@ func RenderSettingsWithVoters(env Dependencies, path string, voters []peerrpc.Pe
 	if err != nil {
 		return nil, false, err
 	}
-	text, err = env.ReplaceSetting(saved, path, "node", lines)
+	text, err = deps.ReplaceSetting(saved, path, "node", lines)
 	if err != nil {
 		return nil, false, err
 	}
@@ -58,13 +60,13 @@ func RenderSettingsWithVoters(env Dependencies, path string, voters []peerrpc.Pe
 	// A node that joined after the founding has a node-address setting, which would override its new entry in the list.
 	address := addressIn(voters, before.Name)
 	if listed && before.NodeAddress != "" && address != before.NodeAddress && address != addressIn(before.Nodes, before.Name) {
-		text, err = env.ReplaceSetting(text, path, "node-address", []string{fmt.Sprintf("node-address: %q", address)})
+		text, err = deps.ReplaceSetting(text, path, "node-address", []string{fmt.Sprintf("node-address: %q", address)})
 		if err != nil {
 			return nil, false, err
 		}
 	}
 
-	if _, err := env.ParseConfig(bytes.NewReader(text), path); err != nil {
+	if _, err := deps.ParseConfig(bytes.NewReader(text), path); err != nil {
 		return nil, false, fmt.Errorf("%s would not be valid with these voters: %w", path, err)
 	}
 	return text, true, nil

@@ -234,8 +234,8 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 	return l.file.GetUint64(key)
 }
 
-// RejectFutureWrites makes every later write fail with err. Only the first call has an effect.
-func (l *Log) RejectFutureWrites(err error) { l.broken.CompareAndSwap(nil, &err) }
+// RejectFutureWrites makes every later write fail with writeErr. Only the first call has an effect.
+func (l *Log) RejectFutureWrites(writeErr error) { l.broken.CompareAndSwap(nil, &writeErr) }
 
 // stopNode makes every later write fail with writeErr, and stops the node for the given reason.
 func (l *Log) stopNode(writeErr, reason error) {

@@ -20,8 +20,10 @@ type stable struct {
 	quit <-chan struct{} // closed when the node closes
 }
 
-// StableStore returns the store for Raft's term and vote. The quit channel must be closed when the node closes.
-func (l *Log) StableStore(quit <-chan struct{}) raft.StableStore { return stable{l, quit} }
+// StableStore returns the store for Raft's term and vote. The nodeClosing channel must be closed when the node closes.
+func (l *Log) StableStore(nodeClosing <-chan struct{}) raft.StableStore {
+	return stable{l, nodeClosing}
+}
 
 // retryFull is the interval between retries of a write that failed because the disk was full.
 const retryFull = 200 * time.Millisecond

@@ -22,9 +22,9 @@ type TrustedKeySource func(ctx context.Context, restored *state.Store) ([]ed2551
 
 // KeySourceFromLogKeys returns a TrustedKeySource that filters the given note verifier keys, and keeps those for a log of the
 // restored country.
-func KeySourceFromLogKeys(keys []string) TrustedKeySource {
+func KeySourceFromLogKeys(verifierKeys []string) TrustedKeySource {
 	return func(_ context.Context, restored *state.Store) (trusted []ed25519.PublicKey, _ error) {
-		for _, key := range keys {
+		for _, key := range verifierKeys {
 			origin, _, _ := strings.Cut(key, "+")
 			if country, _ := proof.SplitOrigin(origin); country == restored.Policy().Country {
 				trusted = append(trusted, publicKeyOf(key))

@@ -14,8 +14,8 @@ import (
 // This file relates the timeline IDs in file names to a state's own timeline and its ancestors.
 
 // TimelineID converts a timeline's hex name (archive.ChangeFileHeader.Timeline) to the ID that appears in its file names.
-func TimelineID(hexName string) string {
-	name, _ := hex.DecodeString(hexName) // invalid hex gives an ID that matches no registry
+func TimelineID(timelineHex string) string {
+	name, _ := hex.DecodeString(timelineHex) // invalid hex gives an ID that matches no registry
 	return lastbackup.NewTimeline(string(name)).ID
 }
 

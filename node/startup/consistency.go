@@ -45,8 +45,8 @@ func (d *NodeStorage) MarkStateInvalid(why error) error {
 
 // CheckStateValid returns an error if MarkStateInvalid has declared the current state invalid. If another state has been
 // installed since, it removes the marker file.
-func CheckStateValid(dir string, stateDir *fsm.Dir) error {
-	path := filepath.Join(dir, invalidStateFile)
+func CheckStateValid(dataDir string, stateDir *fsm.Dir) error {
+	path := filepath.Join(dataDir, invalidStateFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil

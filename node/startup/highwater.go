@@ -23,8 +23,8 @@ type HighWaterMark struct {
 }
 
 // Before reports whether r precedes the given mark: r has an older generation, or the same generation and a lower index.
-func (r HighWaterMark) Before(later HighWaterMark) bool {
-	return r.Generation < later.Generation || r.Generation == later.Generation && r.Index < later.Index
+func (r HighWaterMark) Before(other HighWaterMark) bool {
+	return r.Generation < other.Generation || r.Generation == other.Generation && r.Index < other.Index
 }
 
 // HighWaterMarks records the high-water mark of each member, so that the peers notice when a member restarts with an older
@@ -116,14 +116,14 @@ func (d *NodeStorage) OwnHighWaterMark() HighWaterMark {
 
 // CoversHighWaterMark reports whether this node's data still reach the high-water mark that a peer has recorded for this node. An
 // entry in the Raft log counts as part of the data even if it is not applied yet.
-func (d *NodeStorage) CoversHighWaterMark(known HighWaterMark) bool {
+func (d *NodeStorage) CoversHighWaterMark(recordedByPeer HighWaterMark) bool {
 	switch index, _ := d.State.AppliedIndexAndTerm(); {
-	case d.own.Generation != known.Generation:
-		return d.own.Generation > known.Generation // a newer generation means a fresh start, and an older one means a rollback
-	case known.Index <= index:
+	case d.own.Generation != recordedByPeer.Generation:
+		return d.own.Generation > recordedByPeer.Generation // a newer generation means a fresh start, and an older one means a rollback
+	case recordedByPeer.Index <= index:
 		return true
 	}
 
 	var l raft.Log
-	return d.Log.GetLog(known.Index, &l) == nil && l.Term == known.Term
+	return d.Log.GetLog(recordedByPeer.Index, &l) == nil && l.Term == recordedByPeer.Term
 }

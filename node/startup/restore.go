@@ -21,18 +21,18 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Restore installs the backup archive as the state under dir, with the given voters, and creates an empty Raft log. The caller,
+// Restore installs the backup archive as the state under dataDir, with the given voters, and creates an empty Raft log. The caller,
 // cluster.Restore, validates cfg.
-func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reader, voters []peerrpc.Peer,
+func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.Reader, voters []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
-	if HasNeverJoinedCluster(cfg, dir) {
+	if HasNeverJoinedCluster(cfg, dataDir) {
 		// Create RestoreMarkerFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
 		// during the deletion, the next restore deletes the rest.
-		if err := vfsutil.Replace(filepath.Join(dir, RestoreMarkerFile), nil, 0o600); err != nil {
+		if err := vfsutil.Replace(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
 	}
-	if err := clearInterrupted(cfg, dir); err != nil {
+	if err := clearInterrupted(cfg, dataDir); err != nil {
 		return archive.Header{}, err
 	}
 
@@ -41,17 +41,17 @@ func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reade
 		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
 			"so empty the node first (dcann cluster reset --config FILE)", cfg.Dir)
 	}
-	stateDir, err := fsm.OpenDir(vfs.Default, dir)
+	stateDir, err := fsm.OpenDir(vfs.Default, dataDir)
 	if err != nil {
 		return archive.Header{}, err
 	}
 	if hasState, err := stateDir.HasState(); err != nil || hasState {
 		return archive.Header{}, errors.Join(err, fmt.Errorf("the directory %s holds a state database: "+
 			"expected no data in the directory to restore into; empty the node first (dcann cluster reset --config FILE)",
-			dir))
+			dataDir))
 	}
 
-	if err := vfsutil.Replace(filepath.Join(dir, RestoreMarkerFile), nil, 0o600); err != nil {
+	if err := vfsutil.Replace(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
 	var shared *fsm.HistoryPrefix
@@ -77,13 +77,13 @@ func Restore(ctx context.Context, cfg Config, dir string, backupArchive io.Reade
 		return h, err // RestoreMarkerFile is left in place, so the next restore removes the incomplete data
 	}
 
-	err = errors.Join(err, os.Remove(filepath.Join(dir, RestoreMarkerFile)))
-	return h, errors.Join(err, vfsutil.SyncDir(vfs.Default, dir))
+	err = errors.Join(err, os.Remove(filepath.Join(dataDir, RestoreMarkerFile)))
+	return h, errors.Join(err, vfsutil.SyncDir(vfs.Default, dataDir))
 }
 
-// HasNeverJoinedCluster reports whether dir holds only the empty Raft log and state of a node that was started, but never became
+// HasNeverJoinedCluster reports whether dataDir holds only the empty Raft log and state of a node that was started, but never became
 // a member of a cluster. It returns false if anything cannot be read.
-func HasNeverJoinedCluster(cfg Config, dir string) bool {
+func HasNeverJoinedCluster(cfg Config, dataDir string) bool {
 	path := filepath.Join(cfg.Dir, raftlog.FileName)
 	if _, err := os.Stat(path); err != nil {
 		return false
@@ -101,7 +101,7 @@ func HasNeverJoinedCluster(cfg Config, dir string) bool {
 		return false
 	}
 
-	stateDir, err := fsm.OpenDir(vfs.Default, dir)
+	stateDir, err := fsm.OpenDir(vfs.Default, dataDir)
 	if err != nil {
 		return false
 	}
@@ -119,9 +119,9 @@ func HasNeverJoinedCluster(cfg Config, dir string) bool {
 // interrupted, and the data beside it are incomplete.
 const RestoreMarkerFile = "restoring"
 
-// WasRestoreInterrupted reports whether a restore into dir was begun and did not complete.
-func WasRestoreInterrupted(dir string) bool {
-	_, err := os.Stat(filepath.Join(dir, RestoreMarkerFile))
+// WasRestoreInterrupted reports whether a restore into dataDir was begun and did not complete.
+func WasRestoreInterrupted(dataDir string) bool {
+	_, err := os.Stat(filepath.Join(dataDir, RestoreMarkerFile))
 	return err == nil
 }
 

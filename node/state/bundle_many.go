@@ -16,9 +16,11 @@ import (
 // These bundles omit the policy. If visit fails, ForEachBundle returns that error. Any other error has the kind Unavailable, or
 // Conflict if knownPolicies is too high.
 //
-// maxSteps limits the work for one record: each history entry and each strand of a passport counts as one step. visit receives a
+// maxStepsPerRecord limits the work: each history entry and each strand of a passport counts as one step. visit receives a
 // nil bundle if a record exceeds this limit, if it needs more than one page, or if BuildBundle would fail for it.
-func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, knownPolicies uint64, maxSteps int, visit func(*proof.Bundle) error) error {
+func (l Log) ForEachBundle(
+	ctx context.Context, ids []registry.ID, knownPolicies uint64, maxStepsPerRecord int, visit func(*proof.Bundle) error,
+) error {
 	_, err := l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
 		p.providers = map[registry.ID]proof.Bytes{}
@@ -43,7 +45,7 @@ func (l Log) ForEachBundle(ctx context.Context, ids []registry.ID, knownPolicies
 		for _, id := range ids {
 			p.bundle = &proof.Bundle{V: head.V, Log: head.Log, Seal: head.Seal}
 			p.bytes = 0
-			stepsLeft = maxSteps
+			stepsLeft = maxStepsPerRecord
 
 			err := p.record(id, proof.Query{})
 			if err != nil || p.bundle.Record.More {

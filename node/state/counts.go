@@ -39,7 +39,7 @@ func (s *Store) RecordCounts() RecordCounts {
 // UpdateRecordCounts performs one step of counting records, which takes a few milliseconds. While it returns true, call it again
 // soon. After that, call it periodically. It reads nothing unless an organisation has changed, or the initial count is
 // unfinished. After an error, the next call repeats the step. The store must not be read-only.
-func (s *Store) UpdateRecordCounts() (more bool, err error) {
+func (s *Store) UpdateRecordCounts() (moreToCount bool, err error) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 

@@ -113,10 +113,10 @@ func (w *writer) hashed() hashedEntry {
 	return hashedEntry{known: true, index: w.applied.Index, chain: w.chain, content: w.content}
 }
 
-// StateHashAt returns the StateHash after the entry at index. It remembers the last entry before the store was opened, and
-// the newest 4096 indexes applied since. ok is false for any other index, and for Raft's internal entries.
-func (s *Store) StateHashAt(index uint64) (hash [32]byte, ok bool) {
-	e, ok := s.hashes.at(index)
+// StateHashAt returns the StateHash after the entry at raftIndex. It remembers the last entry before the store was opened, and
+// the newest 4096 indexes applied since. ok is false for any other raftIndex, and for Raft's internal entries.
+func (s *Store) StateHashAt(raftIndex uint64) (hash [32]byte, ok bool) {
+	e, ok := s.hashes.at(raftIndex)
 	if !ok {
 		return hash, false
 	}

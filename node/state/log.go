@@ -120,7 +120,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 
 // BackfillMerkleTrees adds the next chunk of log entries to the Merkle trees, and reports whether it must be called again. It does
 // nothing once the cluster version supports seals. A million entries take half a minute.
-func (s *Store) BackfillMerkleTrees() (more bool, err error) {
+func (s *Store) BackfillMerkleTrees() (moreToBackfill bool, err error) {
 	return s.backfillFrom(s.visible.Load())
 }
 

@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// LogEntriesAfter returns up to limit log entries that were written after t, oldest first. The second result is the total number
-// of such entries, regardless of limit. t is a registry time: the leader's clock as recorded in each Raft entry.
-func (s *Store) LogEntriesAfter(t registry.Millis, limit int) (entries []LogEntry, total uint64, err error) {
+// LogEntriesAfter returns up to limit log entries that were written after registryTime, oldest first. The second result is the
+// total number of such entries, regardless of limit. Registry time is the leader's clock as recorded in each Raft entry.
+func (s *Store) LogEntriesAfter(registryTime registry.Millis, limit int) (entries []LogEntry, total uint64, err error) {
 	end := s.NextLogPosition()
 
 	// Registry time never decreases along the log, so a binary search finds the first entry.
@@ -19,7 +19,7 @@ func (s *Store) LogEntriesAfter(t registry.Millis, limit int) (entries []LogEntr
 		}
 		var at registry.Millis
 		at, err = s.writtenAt(uint64(position))
-		return at > t
+		return at > registryTime
 	}))
 	if err != nil || first >= end {
 		return nil, 0, err

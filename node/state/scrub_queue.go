@@ -24,7 +24,7 @@ func (a *applier) queueScrub(key []byte) {
 
 // OldestQueuedErasure returns the Raft index of the first erasure that is still queued, or 0 if there is none. It also returns the
 // erasure's time by the leader's clock. That time is 0 if an earlier release queued the erasure.
-func (s *Store) OldestQueuedErasure() (index uint64, at registry.Millis, err error) {
+func (s *Store) OldestQueuedErasure() (raftIndex uint64, erasedAt registry.Millis, err error) {
 	it, err := s.queueBetween(0, s.LastErasureIndex())
 	if err != nil {
 		return 0, 0, err
@@ -35,9 +35,9 @@ func (s *Store) OldestQueuedErasure() (index uint64, at registry.Millis, err err
 		return 0, 0, pebbledisk.WrapFileError(it.Error())
 	}
 	if value := it.Value(); len(value) == 8 {
-		at = registry.Millis(binary.BigEndian.Uint64(value))
+		erasedAt = registry.Millis(binary.BigEndian.Uint64(value))
 	}
-	return scrubIndex(it.Key()), at, nil
+	return scrubIndex(it.Key()), erasedAt, nil
 }
 
 // DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. It then

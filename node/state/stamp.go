@@ -35,4 +35,4 @@ func (t *versionTable) read(slot uint32) view.ChangeCounter {
 
 // IsStampCurrent reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
 // or allocations.
-func (s *Store) IsStampCurrent(st view.ChangeStamp) bool { return st.IsCurrent(s.versions[:]) }
+func (s *Store) IsStampCurrent(stamp view.ChangeStamp) bool { return stamp.IsCurrent(s.versions[:]) }

@@ -41,19 +41,19 @@ func (l Timelines) Current() Timeline {
 // returned position, and the Raft entries up to the returned index. For the current timeline, position and index are
 // math.MaxUint64. A timelineNumber of 0 also means the current timeline. The result "known" is false if there is no timeline with
 // this number.
-func (l Timelines) SharedHistoryEnd(timelineNumber uint64) (position, index uint64, known bool) {
-	position = math.MaxUint64
-	index = math.MaxUint64
+func (l Timelines) SharedHistoryEnd(timelineNumber uint64) (logPosition, raftIndex uint64, known bool) {
+	logPosition = math.MaxUint64
+	raftIndex = math.MaxUint64
 	if timelineNumber == 0 {
-		return position, index, true
+		return logPosition, raftIndex, true
 	}
 
 	for _, i := range slices.Backward(l) {
 		if i.Number == timelineNumber {
-			return position, index, true
+			return logPosition, raftIndex, true
 		}
-		position = min(position, i.Position)
-		index = min(index, i.Index)
+		logPosition = min(logPosition, i.Position)
+		raftIndex = min(raftIndex, i.Index)
 	}
 	return 0, 0, false
 }

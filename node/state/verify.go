@@ -10,12 +10,12 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// ForEachRow calls f with every replicated row of one snapshot, in key order. key and value are valid only during the call
-// of f.
-func (s *Store) ForEachRow(ctx context.Context, f func(key, value []byte) error) error {
+// ForEachRow calls visit with every replicated row of one snapshot, in key order. key and value are valid only during the call
+// of visit.
+func (s *Store) ForEachRow(ctx context.Context, visit func(key, value []byte) error) error {
 	snap := s.snapshot()
 	defer snap.close()
-	return scan(ctx, snap.Snapshot, f)
+	return scan(ctx, snap.Snapshot, visit)
 }
 
 func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error) error {

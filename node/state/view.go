@@ -158,14 +158,14 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*view.Record,
 	})
 }
 
-// RecordAtTime returns the version of the record that was current at registry time t. The view has the same limits as that of
-// RecordAtVersion. The error's kind is NotFound if there is no such record, or if t is before its creation.
-func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*view.Record, error) {
+// RecordAtTime returns the version of the record that was current at registryTime. The view has the same limits as that of
+// RecordAtVersion. The error's kind is NotFound if there is no such record, or if registryTime is before its creation.
+func (s *Store) RecordAtTime(id registry.ID, registryTime registry.Millis) (*view.Record, error) {
 	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
-		if t < rec.lineage.Created {
+		if registryTime < rec.lineage.Created {
 			return 0, registry.Errorf(registry.NotFound, "%s did not exist yet at the requested time", id)
 		}
-		if t >= rec.lineage.Updated {
+		if registryTime >= rec.lineage.Updated {
 			return rec.lineage.Seq, nil
 		}
 
@@ -173,7 +173,7 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*view.Record, e
 		n := sort.Search(int(rec.lineage.Seq)+1, func(i int) bool { // times rise with seq
 			row, err := operationAt(r, rec, uint64(i))
 			failed = errors.Join(failed, err)
-			return err != nil || row.Time > t
+			return err != nil || row.Time > registryTime
 		})
 		return uint64(n - 1), failed
 	})

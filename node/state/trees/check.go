@@ -16,7 +16,7 @@ import (
 //
 // The readLeaves function must return at least one leaf, beginning at the given position. The contents of r must not change
 // during the call.
-func VerifyStored(ctx context.Context, r pebble.Reader, readLeaves func(from int64) ([]merkle.Leaf, error)) error {
+func VerifyStored(ctx context.Context, r pebble.Reader, readLeaves func(firstPosition int64) ([]merkle.Leaf, error)) error {
 	stored, err := Load(r)
 	if err != nil {
 		return err

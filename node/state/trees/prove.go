@@ -16,19 +16,19 @@ import (
 // This file builds proofs from the Merkle map. For each subject, the map holds an opening: the number of the subject's log
 // leaves, and a hash chain over those leaves. A strand's leaves are its provider's acceptances and withdrawals.
 
-// ProveSubject returns a subject's opening (its value in m) and a Merkle proof for it. m must be the newest map in r, or the
-// result of [Trees.PublishedMap].
-func ProveSubject(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
+// ProveSubject returns a subject's opening (its value in subjectMap) and a Merkle proof for it. subjectMap must be the newest map
+// in r, or the result of [Trees.PublishedMap].
+func ProveSubject(r pebble.Reader, subjectMap merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
 	rows, err := openRows(r)
 	if err != nil {
 		return merkle.Opening{}, nil, err
 	}
-	proof, err := m.Prove(subject, rows)
+	proof, err := subjectMap.Prove(subject, rows)
 	if err := errors.Join(err, rows.close()); err != nil {
 		return merkle.Opening{}, nil, fmt.Errorf("cannot build a proof from the Merkle map: %w", err)
 	}
 
-	opening, err := merkle.VerifyMapProof(proof, m.Root(), subject)
+	opening, err := merkle.VerifyMapProof(proof, subjectMap.Root(), subject)
 	return opening, proof, err
 }
 

@@ -86,14 +86,14 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// Append returns t with the given leaves appended, and adds the changed rows to b. The reader r must contain the rows of t, so
+// Append returns t with the given leaves appended, and adds the changed rows to the batch. The reader r must contain the rows of t, so
 // commit each call's batch before the next call. A seal among the leaves extends the log, but does not change the map.
-func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
-	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves)))
+func (t Trees) Append(r pebble.Reader, batch *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
+	next, err := t.add(r, batch, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
 		return Trees{}, err
 	}
-	return next, next.save(b)
+	return next, next.save(batch)
 }
 
 // AppendAndSeal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given

@@ -84,9 +84,9 @@ func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 	}
 }
 
-// FailIfDuplicate fails this node if err says that this process is a duplicate. err is the error in another node's reply.
-func (d *DuplicateDetector) FailIfDuplicate(err error) {
-	if errors.Is(err, peerrpc.ErrDuplicateNode) {
+// FailIfDuplicate fails this node if replyErr says that this process is a duplicate. replyErr is the error in another node's reply.
+func (d *DuplicateDetector) FailIfDuplicate(replyErr error) {
+	if errors.Is(replyErr, peerrpc.ErrDuplicateNode) {
 		d.Life.Fail(d.CopyError())
 	}
 }

@@ -20,35 +20,35 @@ import (
 // that many takes a fraction of a second.
 const maxUnlogged = 8192
 
-// CheckClusterVersion returns nil if the leader may raise the cluster version. ownUnlogged is the number of log entries that are
+// CheckClusterVersion returns nil if the leader may raise the cluster version. entriesNotInTree is the number of log entries that are
 // missing from the leader's Merkle tree. The other members send their own numbers in their reports.
 //
 // Every member must have reported recently that its release supports the version. A member without that support would stop at the
 // first command of that version.
 func CheckClusterVersion(
-	clusterVersion uint32, leader string, ownUnlogged uint64,
+	newVersion uint32, leaderName string, entriesNotInTree uint64,
 	members raft.Configuration, reports map[string]report.ReceivedReport, now time.Time,
 ) error {
-	if err := checkUnlogged(clusterVersion, leader, ownUnlogged); err != nil {
+	if err := checkUnlogged(newVersion, leaderName, entriesNotInTree); err != nil {
 		return err
 	}
 
 	for _, member := range members.Servers {
 		name := string(member.ID)
-		if name == leader {
+		if name == leaderName {
 			continue
 		}
 
 		r, ok := reports[name]
 		if !ok || now.Sub(r.At) > report.MaxAge {
 			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s has not been heard from lately, "+
-				"so it is not known what its release supports: bring it back, or remove it", clusterVersion, name)
+				"so it is not known what its release supports: bring it back, or remove it", newVersion, name)
 		}
-		if r.MaxClusterVersion < clusterVersion {
+		if r.MaxClusterVersion < newVersion {
 			return registry.Errorf(registry.Conflict, "cannot upgrade to cluster version %d: node %s runs release %s, "+
-				"which supports cluster versions up to %d: upgrade it first", clusterVersion, name, r.Version, r.MaxClusterVersion)
+				"which supports cluster versions up to %d: upgrade it first", newVersion, name, r.Version, r.MaxClusterVersion)
 		}
-		if err := checkUnlogged(clusterVersion, name, r.UnloggedEntries); err != nil {
+		if err := checkUnlogged(newVersion, name, r.UnloggedEntries); err != nil {
 			return err
 		}
 	}

@@ -76,12 +76,12 @@ type CosignatureCollector struct {
 }
 
 // LastWitnessError returns the error of this leader's last request to the named witness. It is nil on a node that does not lead.
-func (c *CosignatureCollector) LastWitnessError(witness string) error {
+func (c *CosignatureCollector) LastWitnessError(witnessName string) error {
 	client := c.lastClient.Load()
 	if client == nil || c.Leader.Leading() == nil {
 		return nil
 	}
-	return client.LastWitnessError(witness)
+	return client.LastWitnessError(witnessName)
 }
 
 // UnwitnessedCheckpointCount returns how many checkpoints were published without a quorum of cosignatures.

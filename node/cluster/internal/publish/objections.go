@@ -36,11 +36,11 @@ func (o *WitnessObjections) Active() []logsigner.Objection {
 }
 
 // Overrule dismisses a witness's unproven objection. The decision reaches the other voters before the next checkpoint is signed.
-func (o *WitnessObjections) Overrule(witness string) error {
+func (o *WitnessObjections) Overrule(witnessName string) error {
 	if o.Store == nil {
 		return registry.Errorf(registry.NotFound, "this node does not sign the registry's log: run the command on a voter")
 	}
-	return o.Store.Overrule(o.origin(), witness)
+	return o.Store.Overrule(o.origin(), witnessName)
 }
 
 // check stores the objections that this node received as the leader of the given term. It returns an error if an objection to the

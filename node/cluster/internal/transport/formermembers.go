@@ -98,9 +98,9 @@ func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 
 // SenderHasRecoveryEntry reports whether the request proves that the sender's Raft log contains the recovery entry.
 //
-// If the request is inconclusive, retryAt may name an earlier index: a request with that PrevLogEntry could settle the question.
-// In all other cases, retryAt is 0.
-func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesRequest) (hasEntry bool, retryAt uint64) {
+// If the request is inconclusive, retryAtIndex may name an earlier index: a request with that PrevLogEntry could settle the question.
+// In all other cases, retryAtIndex is 0.
+func (f *FormerMemberFilter) SenderHasRecoveryEntry(request *raft.AppendEntriesRequest) (hasEntry bool, retryAtIndex uint64) {
 	prev := request.PrevLogEntry
 	if prev < f.Recovery.Index {
 		isRecoveryEntry := func(l *raft.Log) bool { return l.Index == f.Recovery.Index && l.Term == f.Recovery.Term }
