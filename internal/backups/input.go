@@ -38,17 +38,17 @@ func (in *Input) Close() {
 
 // Open opens the backup at a path or in a bucket, or standard input for "-". It reads the header of an encrypted backup, so a
 // wrong identity fails before a restore has written anything. Reads fail once ctx is done. The caller closes the Reader.
-func (in *Input) Open(ctx context.Context, location string) (*Reader, error) {
+func (in *Input) Open(ctx context.Context, pathOrURL string) (*Reader, error) {
 	switch {
-	case location == "-" && slices.Contains(in.KeyFiles, "-"):
+	case pathOrURL == "-" && slices.Contains(in.KeyFiles, "-"):
 		return nil, Usagef("the backup and --identity cannot both come from standard input: name a file for one of them")
-	case location == "-":
+	case pathOrURL == "-":
 		return in.openBackup(ctx, io.NopCloser(in.Stdin), 0)
-	case s3.IsURL(location):
-		return in.openObject(ctx, location)
+	case s3.IsURL(pathOrURL):
+		return in.openObject(ctx, pathOrURL)
 	}
 
-	file, err := os.Open(location)
+	file, err := os.Open(pathOrURL)
 	if err != nil {
 		return nil, Usagef("%w", err)
 	}
@@ -177,14 +177,14 @@ func (in *Input) openBackup(ctx context.Context, saved io.ReadCloser, size int64
 }
 
 // Read opens a file, passes its decrypted content to the given function, and closes the file.
-func (in *Input) Read(ctx context.Context, f File, use func(io.Reader) error) error {
+func (in *Input) Read(ctx context.Context, f File, readContent func(io.Reader) error) error {
 	r, err := in.OpenFile(ctx, f)
 	if err != nil {
 		return err
 	}
 
 	defer r.Close()
-	return r.UnderlyingReadError(use(r))
+	return r.UnderlyingReadError(readContent(r))
 }
 
 // CheckCanDecrypt checks that the keys from --identity, if any, can decrypt a file. It reads only the start of the file.

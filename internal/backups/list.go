@@ -56,9 +56,9 @@ func (c Catalog) EntriesForDisplay() []ListEntry {
 	return all
 }
 
-// NewestBackupPath returns the path of the backup that a restore would try first in the given timeline. An empty timeline selects
+// NewestBackupPath returns the path of the backup that a restore would try first in the given timeline. An empty timelineID selects
 // the latest one. Only good and extra backups count, and only if they are not dated in the future.
-func (c Catalog) NewestBackupPath(env Env, timeline string) (string, error) {
+func (c Catalog) NewestBackupPath(env Env, timelineID string) (string, error) {
 	c.Backups = slices.DeleteFunc(slices.Clone(c.Backups), func(b Backup) bool {
 		usable := b.Condition == Good || b.Condition == Extra
 		return !usable || lastbackup.IsInFuture(b.Time, env.Now())
@@ -67,13 +67,13 @@ func (c Catalog) NewestBackupPath(env Env, timeline string) (string, error) {
 		return "", fmt.Errorf("%s has no good backup: dcann backup list without --newest shows what it has", c)
 	}
 
-	plan, err := c.PlanRestore(RestoreTarget{Timeline: timeline, Now: env.Now()})
+	plan, err := c.PlanRestore(RestoreTarget{Timeline: timelineID, Now: env.Now()})
 	if err != nil {
 		return "", Usagef("%w", err)
 	}
 
 	for _, b := range slices.Backward(c.Backups) {
-		if timeline == "" && b.Timeline != plan.Timeline.ID {
+		if timelineID == "" && b.Timeline != plan.Timeline.ID {
 			env.Say("WARNING: an earlier timeline ends with %s. Take that backup if the server has lost its data since, "+
 				"and was not restored", b.Path())
 			break

@@ -34,8 +34,8 @@ func listAtStartup(ctx context.Context, env Env, location, prefix, after string)
 
 // HasNonEmptyBackup reports whether location has a non-empty backup in the given series. It returns false if location cannot be
 // listed.
-func HasNonEmptyBackup(ctx context.Context, env Env, location, series string) bool {
-	files, _ := listAtStartup(ctx, env, location, series+"-", "")
+func HasNonEmptyBackup(ctx context.Context, env Env, location, seriesName string) bool {
+	files, _ := listAtStartup(ctx, env, location, seriesName+"-", "")
 	return slices.ContainsFunc(parseBackups(files), func(b Backup) bool { return b.Condition != Empty })
 }
 

@@ -95,11 +95,11 @@ func fill(f *os.File, content io.Reader) error {
 }
 
 // Rename durably renames a file or directory. The caller must have synced its content.
-func Rename(from, to string) error {
-	if err := hostfs.Rename(from, to); err != nil {
+func Rename(oldPath, newPath string) error {
+	if err := hostfs.Rename(oldPath, newPath); err != nil {
 		return err
 	}
-	return SyncDir(filepath.Dir(to))
+	return SyncDir(filepath.Dir(newPath))
 }
 
 // MakeDir durably creates a directory and any missing parents.

@@ -50,14 +50,14 @@ func PrivateDetails(err error) (all []string) {
 type ErrorList struct{ items, details []string }
 
 // Add adds an item, such as a node's name, with the cause of err. err may be nil.
-func (l *ErrorList) Add(item string, err error) {
+func (l *ErrorList) Add(itemName string, err error) {
 	if why := PublicCause(err); why != "" {
-		item += " (" + why + ")"
+		itemName += " (" + why + ")"
 	}
 	if err != nil {
 		l.AddDetail(TextForOperator(err))
 	}
-	l.items = append(l.items, item)
+	l.items = append(l.items, itemName)
 }
 
 // AddDetail adds a text that only the operator may see.

@@ -45,15 +45,15 @@ func ChownToDirOwner(path string) {
 	}
 }
 
-// CopyOwnership gives path the owner and group of the file that it will replace. The "from" argument describes that file.
-func CopyOwnership(path string, from fs.FileInfo) error {
+// CopyOwnership gives path the owner and group of sourceFile, the file that it will replace.
+func CopyOwnership(path string, sourceFile fs.FileInfo) error {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return err
 	}
 
 	has := idsOf(info)
-	want := idsOf(from)
+	want := idsOf(sourceFile)
 	if has.uid == want.uid && has.gid == want.gid {
 		return nil
 	}
@@ -61,9 +61,9 @@ func CopyOwnership(path string, from fs.FileInfo) error {
 }
 
 // TryCopyOwnership is like CopyOwnership, but takes an open file and changes only what this user is permitted to change. It
-// reports whether the file ends up with the same group as the "from" argument.
-func TryCopyOwnership(file *os.File, from fs.FileInfo) bool {
-	want := idsOf(from)
+// reports whether the file ends up with the same group as sourceFile.
+func TryCopyOwnership(file *os.File, sourceFile fs.FileInfo) bool {
+	want := idsOf(sourceFile)
 	if file.Chown(want.uid, want.gid) != nil {
 		_ = file.Chown(-1, want.gid) // a member of the group may still change the file's group
 	}

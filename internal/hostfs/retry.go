@@ -61,8 +61,8 @@ func ReadFile(path string) (content []byte, err error) {
 }
 
 // Rename is os.Rename with RetryWhileInUse.
-func Rename(from, to string) error {
-	return RetryWhileInUse(func() error { return os.Rename(from, to) })
+func Rename(oldPath, newPath string) error {
+	return RetryWhileInUse(func() error { return os.Rename(oldPath, newPath) })
 }
 
 // Remove is os.Remove with RetryWhileInUse.

@@ -34,9 +34,9 @@ func LogAdminRequests(s *http.Server, log *slog.Logger) {
 }
 
 // AddLogAttrs adds key-value pairs to an admin request's log line. Only the handler's goroutine may call it.
-func AddLogAttrs(r *http.Request, args ...any) {
+func AddLogAttrs(r *http.Request, keysAndValues ...any) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
-		c.notes = append(c.notes, args...)
+		c.notes = append(c.notes, keysAndValues...)
 	}
 }
 

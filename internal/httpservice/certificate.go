@@ -115,16 +115,16 @@ func (c *Certificate) ExpiryTime() time.Time { return chainExpiry(c.current.Load
 type CertReloadLogger struct{ last, lastWarning string }
 
 // LogResult logs the result of a reload attempt. The attrs arguments are log attributes that describe the loaded certificate.
-func (l *CertReloadLogger) LogResult(log *slog.Logger, subject string, changed bool, err error, attrs ...any) {
+func (l *CertReloadLogger) LogResult(log *slog.Logger, nameInLog string, changed bool, err error, attrs ...any) {
 	text := ""
 	if err != nil {
 		text = err.Error()
 	}
 	if text != "" && text != l.last {
-		log.Error(subject+" not reloaded, the old one stays", "error", err)
+		log.Error(nameInLog+" not reloaded, the old one stays", "error", err)
 	}
 	if changed {
-		log.Info(subject+" reloaded", attrs...)
+		log.Info(nameInLog+" reloaded", attrs...)
 	}
 	l.last = text
 }

@@ -18,15 +18,15 @@ var ErrStopping = cause.Stopping.Errorf("the server is shutting down")
 // balancers remove it before its port closes. The zero value is not draining. A ShutdownDrain is safe for concurrent use.
 type ShutdownDrain struct{ begun atomic.Bool }
 
-// Run begins to drain. It returns after delay, or when ctx is done.
-func (d *ShutdownDrain) Run(ctx context.Context, delay time.Duration, log *slog.Logger) {
+// Run begins to drain. It returns after shutdownDelay, or when ctx is done.
+func (d *ShutdownDrain) Run(ctx context.Context, shutdownDelay time.Duration, log *slog.Logger) {
 	d.begun.Store(true)
-	if delay == 0 {
+	if shutdownDelay == 0 {
 		return
 	}
 
-	log.Info("draining: /readyz fails, and the port closes after the delay", "shutdown_delay", delay)
-	timeutil.Sleep(ctx, delay)
+	log.Info("draining: /readyz fails, and the port closes after the delay", "shutdown_delay", shutdownDelay)
+	timeutil.Sleep(ctx, shutdownDelay)
 }
 
 // HasBegun reports whether Run was called. The server must then report ErrStopping.

@@ -21,11 +21,11 @@ var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another p
 
 // ClassifyOpenError classifies a failure to open a configured file or address. The error's kind is Invalid, or Unavailable if the
 // cause may be temporary.
-func ClassifyOpenError(resource string, err error) error {
+func ClassifyOpenError(nameInErrors string, err error) error {
 	lookup, _ := errors.AsType[*net.DNSError](err)
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%s is %w", resource, ErrAddressInUse)
+		return fmt.Errorf("%s is %w", nameInErrors, ErrAddressInUse)
 	// Just after boot, the IP address or DNS may not be up yet. Report Unavailable rather than Invalid, so that the service
 	// manager restarts the server. It would not do so for an invalid configuration.
 	case errors.Is(err, pemfile.ErrKeyMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:

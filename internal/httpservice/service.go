@@ -200,7 +200,7 @@ func Serve(s *http.Server, l net.Listener) error {
 
 // ServeUntil runs s on l until ctx is done. It then gives running requests the grace period to finish, and closes the remaining
 // connections. It returns once all handlers have returned.
-func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.Duration, log *slog.Logger) error {
+func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, shutdownGrace time.Duration, log *slog.Logger) error {
 	var running HandlerTracker
 	defer running.Shutdown()
 	defer s.Close()
@@ -214,10 +214,10 @@ func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, grace time.
 	case <-ctx.Done():
 	}
 
-	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), grace)
+	ending, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 	defer cancel()
-	if err := s.Shutdown(ending); err != nil && grace > 0 {
-		log.Warn("some requests were cut off at shutdown", "grace", grace, "error", err)
+	if err := s.Shutdown(ending); err != nil && shutdownGrace > 0 {
+		log.Warn("some requests were cut off at shutdown", "grace", shutdownGrace, "error", err)
 	}
 	return <-served
 }

@@ -55,8 +55,8 @@ func CheckUTF8(text []byte) error {
 }
 
 // InvalidUTF8Error returns the error for invalid UTF-8 on the given line.
-func InvalidUTF8Error(line int) error {
-	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", line)
+func InvalidUTF8Error(lineNumber int) error {
+	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", lineNumber)
 }
 
 // ReadAll returns the whole text, with trailing whitespace removed from each line. A file that needs no clean-up is returned

@@ -72,7 +72,7 @@ func parseAgentKey(text string) (Key, error) {
 // Signer returns a private key that signs through the agent. It opens a new connection for each signature, so it survives an
 // agent restart. Agent failures and ErrAgentBusy have the kind Unavailable. Errors omit the socket path, because they may reach
 // untrusted clients.
-func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
+func (k *AgentKey) Signer(signTimeout time.Duration) jws.PrivateKey {
 	return jws.ExternalKey(k.public, func(input []byte) ([]byte, error) {
 		if len(input) > maxAgentInput {
 			message := fmt.Sprintf("cannot sign %d bytes through ssh-agent, which takes at most %d: "+
@@ -80,7 +80,7 @@ func (k *AgentKey) Signer(timeout time.Duration) jws.PrivateKey {
 			return nil, &jws.Error{Kind: jws.TooLarge, Msg: message}
 		}
 
-		return k.queue.do(timeout, func(ctx context.Context) ([]byte, error) { return k.sign(ctx, input) })
+		return k.queue.do(signTimeout, func(ctx context.Context) ([]byte, error) { return k.sign(ctx, input) })
 	})
 }
 

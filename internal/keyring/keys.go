@@ -128,8 +128,8 @@ func (ring *Keyring) nearKey(name string) string {
 
 // ResolveRotationKeys resolves the values of --rotation, which are ordered strongest first. Each is a key file, or the Multikey
 // of a key that is stored elsewhere. The result "strongest" is the first key whose private key is available, or nil.
-func (ring *Keyring) ResolveRotationKeys(args []string) (keys []jws.Multikey, strongest *Signer, err error) {
-	for _, arg := range args {
+func (ring *Keyring) ResolveRotationKeys(keysOrFiles []string) (keys []jws.Multikey, strongest *Signer, err error) {
+	for _, arg := range keysOrFiles {
 		public, private, err := ring.ResolvePublicKey(arg)
 		if err != nil {
 			return nil, nil, err

@@ -14,12 +14,12 @@ import (
 // *RateLimiter allows everything.
 type RateLimiter struct{ address, site *TokenBuckets[netip.Addr] }
 
-// NewRateLimiter returns a limiter with a token bucket for each address. perSecond is the refill rate, and burst is the bucket's
-// size.
-func NewRateLimiter(perSecond, burst float64) *RateLimiter {
+// NewRateLimiter returns a limiter with a token bucket for each address. tokensPerSecond is the refill rate, and burst is the
+// bucket's size.
+func NewRateLimiter(tokensPerSecond, burst float64) *RateLimiter {
 	return &RateLimiter{
-		address: NewTokenBuckets[netip.Addr](perSecond, burst),
-		site:    NewTokenBuckets[netip.Addr](perSecond*wire.SiteShares, burst*wire.SiteShares),
+		address: NewTokenBuckets[netip.Addr](tokensPerSecond, burst),
+		site:    NewTokenBuckets[netip.Addr](tokensPerSecond*wire.SiteShares, burst*wire.SiteShares),
 	}
 }
 
@@ -90,8 +90,8 @@ type bucket struct {
 }
 
 // NewTokenBuckets returns a set of buckets that start full.
-func NewTokenBuckets[K comparable](perSecond, burst float64) *TokenBuckets[K] {
-	b := &TokenBuckets[K]{rate: perSecond, burst: burst, seed: maphash.MakeSeed()}
+func NewTokenBuckets[K comparable](tokensPerSecond, burst float64) *TokenBuckets[K] {
+	b := &TokenBuckets[K]{rate: tokensPerSecond, burst: burst, seed: maphash.MakeSeed()}
 	for i := range b.shards {
 		b.shards[i].entries = make(map[K]bucket)
 	}

@@ -143,8 +143,8 @@ func preferred(header []string, offers ...string) (best int, ok bool) {
 }
 
 // PrefersServerSentEvents reports whether an Accept header prefers server-sent events to NDJSON.
-func PrefersServerSentEvents(accept []string) bool {
-	best, ok := preferred(accept, wire.TypeNDJSON, wire.TypeEventStream)
+func PrefersServerSentEvents(acceptHeader []string) bool {
+	best, ok := preferred(acceptHeader, wire.TypeNDJSON, wire.TypeEventStream)
 	return ok && best == 1
 }
 

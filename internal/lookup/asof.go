@@ -87,8 +87,8 @@ var valueUnknown = []string{wire.StalenessUnknown}
 
 // StalenessHeaderValue returns the Dcann-Staleness header value, which is the age in seconds, rounded up. If the age is not known, it
 // returns wire.StalenessUnknown.
-func StalenessHeaderValue(age time.Duration, known bool) []string {
-	if !known {
+func StalenessHeaderValue(age time.Duration, isAgeKnown bool) []string {
+	if !isAgeKnown {
 		return valueUnknown
 	}
 	seconds := int64((max(age, 0) + time.Second - 1) / time.Second)

@@ -22,14 +22,14 @@ import (
 // This file reads request bodies, with limits on their media type, size and speed. The memory budget limits how much memory all
 // requests in flight may hold together. Each request uses a limit.Reservation to reserve memory for its body from that budget.
 
-// CheckContentType returns a 415 error if the request body's media type is not one of expected, or if the body has a content
+// CheckContentType returns a 415 error if the request body's media type is not in allowedTypes, or if the body has a content
 // coding. Browsers let any web page send text/plain and forms without a preflight request, so such a body must never cause a
 // write.
-func CheckContentType(r *http.Request, expected ...string) error {
+func CheckContentType(r *http.Request, allowedTypes ...string) error {
 	got := r.Header.Get("Content-Type")
-	if !slices.ContainsFunc(expected, func(want string) bool { return wire.IsMediaType(got, want) }) {
-		return unsupported("content-type "+quoted(got)+": expected "+strings.Join(expected, " or "),
-			"Accept", strings.Join(expected, ", "))
+	if !slices.ContainsFunc(allowedTypes, func(want string) bool { return wire.IsMediaType(got, want) }) {
+		return unsupported("content-type "+quoted(got)+": expected "+strings.Join(allowedTypes, " or "),
+			"Accept", strings.Join(allowedTypes, ", "))
 	}
 
 	for _, got := range r.Header["Content-Encoding"] {

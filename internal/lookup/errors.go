@@ -68,7 +68,9 @@ func recoverAsError(err *error) {
 
 // NewPanicError wraps the value of a panic. Call it in the deferred function that recovers, where the stack is still that of
 // the panic.
-func NewPanicError(value any) error { return &panicError{value: value, stack: debug.Stack()} }
+func NewPanicError(panicValue any) error {
+	return &panicError{value: panicValue, stack: debug.Stack()}
+}
 
 // fail is the Echo framework's error handler. It receives only Echo's own errors, for requests that match no route.
 func (s *Server) fail(c *echo.Context, err error) {

@@ -61,9 +61,9 @@ func appendEscaped(dst []byte, s string) []byte {
 	return out
 }
 
-// AppendStringMember writes `,"name":` and the string s. name must need no escaping.
-func AppendStringMember[T ~string](dst []byte, name string, s T) []byte {
-	return AppendString(AppendMemberName(dst, name), s)
+// AppendStringMember writes `,"name":` and the string value. name must need no escaping.
+func AppendStringMember[T ~string](dst []byte, name string, value T) []byte {
+	return AppendString(AppendMemberName(dst, name), value)
 }
 
 // AppendMemberName writes `,"name":` before the value of a member. name must need no escaping.

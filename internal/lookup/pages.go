@@ -35,14 +35,15 @@ type ThrottledPage struct {
 }
 
 // ServePage calls render to fill a page of at most maxEntries entries, and sends it with the given freshness headers.
-func (s *Resources) ServePage(c *echo.Context, at FreshnessHeaders, maxEntries int, render func(context.Context, *ThrottledPage) error) error {
+func (s *Resources) ServePage(c *echo.Context, freshness FreshnessHeaders, maxEntries int,
+	render func(context.Context, *ThrottledPage) error) error {
 	ctx := c.Request().Context()
 	p := &ThrottledPage{Memory: limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}, Left: maxEntries}
 	defer p.Memory.Release()
 	if err := s.renderPage(ctx, p, render); err != nil {
-		return at.SetHeadersIfNotFound(c, err)
+		return freshness.SetHeadersIfNotFound(c, err)
 	}
-	return p.Send(c, s, at)
+	return p.Send(c, s, freshness)
 }
 
 // renderPage acquires the semaphore, and renders the page. One address may have only a few pages waiting, so that it cannot
@@ -88,8 +89,8 @@ func (p *ThrottledPage) NextRenderStepSize() int {
 
 // FinishRenderStep completes a step that rendered the given number of entries. It fails if the memory budget is exhausted, or if
 // ctx is done because the client has disconnected.
-func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entries int) error {
-	p.Left -= entries
+func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entriesRendered int) error {
+	p.Left -= entriesRendered
 	p.pauseAfterStep()
 	if err := ctx.Err(); err != nil {
 		return err
@@ -111,7 +112,7 @@ func (p *ThrottledPage) PauseIfOverloaded(ctx context.Context) error {
 }
 
 // Send writes the page as the response, with the given freshness headers.
-func (p *ThrottledPage) Send(c *echo.Context, s *Resources, at FreshnessHeaders) error {
+func (p *ThrottledPage) Send(c *echo.Context, s *Resources, freshness FreshnessHeaders) error {
 	// FinishRenderStep has reserved the maximum size. Adjust the reservation to the real size.
 	if p.Memory.Size() > 0 {
 		if err := p.Memory.Resize(cap(p.Body)); err != nil {
@@ -128,7 +129,7 @@ func (p *ThrottledPage) Send(c *echo.Context, s *Resources, at FreshnessHeaders)
 		h["Content-Type"] = ValueJSON
 	}
 	h["Cache-Control"] = ValueNoStore
-	at.SetHeaders(h)
+	freshness.SetHeaders(h)
 	h["Content-Length"] = []string{strconv.Itoa(len(p.Body))}
 
 	if err := CheckPreconditions(c.Request()); err != nil {

@@ -16,7 +16,7 @@ import (
 
 // ParseQuery parses a query strictly. It rejects parameters that are repeated, or missing from the allowed list. The error's kind
 // is Invalid.
-func ParseQuery(r *http.Request, allowed ...string) (url.Values, error) {
+func ParseQuery(r *http.Request, allowedParams ...string) (url.Values, error) {
 	q, err := decodeQuery(r.URL.RawQuery)
 	if err != nil {
 		return nil, err
@@ -26,12 +26,12 @@ func ParseQuery(r *http.Request, allowed ...string) (url.Values, error) {
 		if len(values) > 1 {
 			return nil, InvalidRequestf("query parameter %.40q is given %d times: expected once", name, len(values))
 		}
-		known := slices.Contains(allowed, name)
-		if !known && len(allowed) == 0 {
+		known := slices.Contains(allowedParams, name)
+		if !known && len(allowedParams) == 0 {
 			return nil, InvalidRequestf("query parameter %.40q: this path takes no parameters", name)
 		}
 		if !known {
-			return nil, InvalidRequestf("query parameter %.40q: expected one of %s", name, strings.Join(allowed, ", "))
+			return nil, InvalidRequestf("query parameter %.40q: expected one of %s", name, strings.Join(allowedParams, ", "))
 		}
 	}
 	return q, nil
@@ -47,12 +47,12 @@ func decodeQuery(raw string) (url.Values, error) {
 
 // ParseReadQuery is like ParseQuery, but also accepts the parameters "consistency" and "min_index", and returns them as a
 // RequiredFreshness.
-func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, RequiredFreshness, error) {
+func ParseReadQuery(r *http.Request, allowedParams ...string) (url.Values, RequiredFreshness, error) {
 	if r.URL.RawQuery == "" {
 		return nil, RequiredFreshness{Consistency: wire.Bounded}, nil
 	}
 
-	q, err := ParseQuery(r, append(allowed, wire.ParamConsistency, wire.ParamMinIndex)...)
+	q, err := ParseQuery(r, append(allowedParams, wire.ParamConsistency, wire.ParamMinIndex)...)
 	if err != nil {
 		return nil, RequiredFreshness{}, err
 	}
@@ -61,31 +61,31 @@ func ParseReadQuery(r *http.Request, allowed ...string) (url.Values, RequiredFre
 }
 
 // ParseUint parses a query parameter as an integer from 0 to 2^63-1.
-func ParseUint(q url.Values, name string) (uint64, error) {
-	n, err := strconv.ParseInt(q.Get(name), 10, 64)
+func ParseUint(q url.Values, paramName string) (uint64, error) {
+	n, err := strconv.ParseInt(q.Get(paramName), 10, 64)
 	if err != nil || n < 0 {
-		return 0, InvalidRequestf("%s %.24q: expected an integer from 0 to 2^63-1, such as 17", name, q.Get(name))
+		return 0, InvalidRequestf("%s %.24q: expected an integer from 0 to 2^63-1, such as 17", paramName, q.Get(paramName))
 	}
 	return uint64(n), nil
 }
 
 // ParseOptionalUint is like ParseUint, but returns 0 if the parameter is absent.
-func ParseOptionalUint(q url.Values, name string) (uint64, error) {
-	if !q.Has(name) {
+func ParseOptionalUint(q url.Values, paramName string) (uint64, error) {
+	if !q.Has(paramName) {
 		return 0, nil
 	}
-	return ParseUint(q, name)
+	return ParseUint(q, paramName)
 }
 
 // ParseBool parses a query parameter as "true" or "false". It returns defaultValue if the parameter is absent.
-func ParseBool(q url.Values, name string, defaultValue bool) (bool, error) {
-	switch text := q.Get(name); {
-	case !q.Has(name):
+func ParseBool(q url.Values, paramName string, defaultValue bool) (bool, error) {
+	switch text := q.Get(paramName); {
+	case !q.Has(paramName):
 		return defaultValue, nil
 	case text == "true" || text == "false":
 		return text == "true", nil
 	default:
-		return defaultValue, InvalidRequestf("%s %.20q: expected true or false", name, text)
+		return defaultValue, InvalidRequestf("%s %.20q: expected true or false", paramName, text)
 	}
 }
 

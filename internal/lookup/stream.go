@@ -26,10 +26,10 @@ type Stream struct {
 	chunkCompressor *chunkCompressor // nil if the response is not compressed
 }
 
-// NewResponseStream returns a stream that is never compressed. timeout is how long the client may take to read each piece.
-func NewResponseStream(c *echo.Context, timeout time.Duration) *Stream {
+// NewResponseStream returns a stream that is never compressed. writeTimeout is how long the client may take to read each piece.
+func NewResponseStream(c *echo.Context, writeTimeout time.Duration) *Stream {
 	w := ResponseOf(c)
-	return &Stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: timeout}
+	return &Stream{response: w, control: http.NewResponseController(w.ResponseWriter), timeout: writeTimeout}
 }
 
 // Vary header values. ValueVaryCoding is for a response that may be compressed, and ValueVaryAcceptAndCoding for one whose media

@@ -50,10 +50,10 @@ func GoMemoryLimitFor(cgroupLimit int64) int64 {
 	return cgroupLimit - reserved
 }
 
-// RequiredCgroupLimit returns the smallest cgroup limit, in steps of 64 MiB, that leaves runtimeLimit bytes to the runtime.
-func RequiredCgroupLimit(runtimeLimit int64) int64 {
+// RequiredCgroupLimit returns the smallest cgroup limit, in steps of 64 MiB, that leaves goMemoryLimit bytes to the runtime.
+func RequiredCgroupLimit(goMemoryLimit int64) int64 {
 	const step = 64 << 20
-	enough := int(2*runtimeLimit/step) + 1
-	steps := sort.Search(enough, func(n int) bool { return GoMemoryLimitFor(int64(n)*step) >= runtimeLimit })
+	enough := int(2*goMemoryLimit/step) + 1
+	steps := sort.Search(enough, func(n int) bool { return GoMemoryLimitFor(int64(n)*step) >= goMemoryLimit })
 	return int64(steps) * step
 }

@@ -6,12 +6,12 @@ import (
 	"sync/atomic"
 )
 
-// NewReloadingTransport returns a transport that is rebuilt whenever config returns a different pointer, as after the CA file has
-// changed. Later requests never reuse a connection that was verified with the old settings.
-func NewReloadingTransport(config func() *tls.Config, build func(*tls.Config) http.RoundTripper) http.RoundTripper {
-	t := &reloading{config: config, build: build}
-	first := config()
-	t.current.Store(&configured{build(first), first})
+// NewReloadingTransport returns a transport that is rebuilt whenever currentConfig returns a different pointer, as after the CA
+// file has changed. Later requests never reuse a connection that was verified with the old settings.
+func NewReloadingTransport(currentConfig func() *tls.Config, buildTransport func(*tls.Config) http.RoundTripper) http.RoundTripper {
+	t := &reloading{config: currentConfig, build: buildTransport}
+	first := currentConfig()
+	t.current.Store(&configured{buildTransport(first), first})
 	return t
 }
 

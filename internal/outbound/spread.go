@@ -55,8 +55,8 @@ type LargeResponseHint struct {
 type bulkKey struct{}
 
 // WithLargeResponseHint returns the context for a bulk request.
-func WithLargeResponseHint(ctx context.Context, b LargeResponseHint) context.Context {
-	return context.WithValue(ctx, bulkKey{}, b)
+func WithLargeResponseHint(ctx context.Context, hint LargeResponseHint) context.Context {
+	return context.WithValue(ctx, bulkKey{}, hint)
 }
 
 // bulkOf returns the LargeResponseHint in a request's context. An ordinary request has weight 1.

@@ -27,18 +27,18 @@ type DownloadDir struct {
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. A power
 // failure may therefore lose a new file. The user can then run the download command again, which detects the files that differ.
-func (f *DownloadDir) Save(name string, content io.Reader, ifExists IfExists) error {
-	temporary := beside(name)
+func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists IfExists) error {
+	temporary := beside(fileName)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return FileNameError{err}
 	}
 
-	d := DraftFromFile(file, name)
+	d := DraftFromFile(file, fileName)
 	_, unread := io.Copy(d, content)
 	var unsynced error
 	if ifExists == Replace {
-		d.inheritAccess(filepath.Join(f.Name(), name))
+		d.inheritAccess(filepath.Join(f.Name(), fileName))
 		unsynced = file.Sync()
 	}
 
@@ -46,7 +46,7 @@ func (f *DownloadDir) Save(name string, content io.Reader, ifExists IfExists) er
 		d.Discard()
 		return err
 	}
-	if err := hostfs.RetryWhileInUse(func() error { return f.takeName(temporary, name, ifExists) }); err != nil {
+	if err := hostfs.RetryWhileInUse(func() error { return f.takeName(temporary, fileName, ifExists) }); err != nil {
 		d.Discard()
 		return FileNameError{err}
 	}

@@ -146,17 +146,17 @@ func Rewrite(path string, content []byte) error {
 
 // RenameNoReplace renames a file, but fails with fs.ErrExist if the new name exists. This is atomic if the file system supports
 // hard links.
-func RenameNoReplace(from, to string) error {
-	if os.Link(from, to) == nil {
-		if err := durable.SyncDir(filepath.Dir(to)); err != nil {
+func RenameNoReplace(oldPath, newPath string) error {
+	if os.Link(oldPath, newPath) == nil {
+		if err := durable.SyncDir(filepath.Dir(newPath)); err != nil {
 			return err
 		}
-		return hostfs.Remove(from)
+		return hostfs.Remove(oldPath)
 	}
-	if _, err := os.Lstat(to); err == nil {
-		return &fs.PathError{Op: "write", Path: to, Err: fs.ErrExist}
+	if _, err := os.Lstat(newPath); err == nil {
+		return &fs.PathError{Op: "write", Path: newPath, Err: fs.ErrExist}
 	}
-	return durable.Rename(from, to)
+	return durable.Rename(oldPath, newPath)
 }
 
 // renameToDated renames a file to target, with the time t inserted before the extension. It adds a counter if that name is taken.

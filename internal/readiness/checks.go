@@ -37,15 +37,15 @@ type Check struct {
 }
 
 // Check returns a check of this level. Its problems are the errors that are not nil.
-func (l Level) Check(name string, errs ...error) Check {
-	problems := slices.DeleteFunc(slices.Clone(errs), func(err error) bool { return err == nil })
+func (l Level) Check(name string, problemsOrNil ...error) Check {
+	problems := slices.DeleteFunc(slices.Clone(problemsOrNil), func(err error) bool { return err == nil })
 	return Check{Name: name, Level: l, Problems: problems}
 }
 
 // NewCheckFromMessages is like Check, for plain messages without a cause code. It ignores empty strings.
-func (l Level) NewCheckFromMessages(name string, texts ...string) Check {
+func (l Level) NewCheckFromMessages(name string, problemMessages ...string) Check {
 	c := l.Check(name)
-	for _, text := range texts {
+	for _, text := range problemMessages {
 		if text != "" {
 			c.Problems = append(c.Problems, errors.New(text))
 		}
@@ -55,11 +55,11 @@ func (l Level) NewCheckFromMessages(name string, texts ...string) Check {
 
 // NewConditionalCheck returns a check of this level. If failed is true, the check has one problem, with the given
 // message. Otherwise the check passes.
-func (l Level) NewConditionalCheck(name string, failed bool, message string) Check {
+func (l Level) NewConditionalCheck(name string, failed bool, failureMessage string) Check {
 	if !failed {
 		return l.Check(name)
 	}
-	return l.NewCheckFromMessages(name, message)
+	return l.NewCheckFromMessages(name, failureMessage)
 }
 
 // WithoutWarningMetric returns c with OwnAlert set.

@@ -25,9 +25,9 @@ type LogRateLimiter struct {
 
 // Log writes a line, unless this period's limit has been reached. If lines were dropped, it logs their number when the period
 // ends.
-func (l *LogRateLimiter) Log(log *slog.Logger, level slog.Level, message string, fields ...any) {
+func (l *LogRateLimiter) Log(log *slog.Logger, level slog.Level, message string, keysAndValues ...any) {
 	if l.admit(log, level, message) {
-		log.Log(context.Background(), level, message, fields...)
+		log.Log(context.Background(), level, message, keysAndValues...)
 	}
 }
 

@@ -26,12 +26,12 @@ func SuppressFailureLog(w http.ResponseWriter) string {
 
 // LogUnansweredRequest logs "request not answered" with the caller's fields. It shares the rate limit that Handler uses for that
 // line.
-func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Level, fields ...any) {
+func LogUnansweredRequest(w http.ResponseWriter, log *slog.Logger, level slog.Level, keysAndValues ...any) {
 	limit := new(LogRateLimiter)
 	if res := find(w); res != nil {
 		limit = &res.handler.unavailableLines
 	}
-	limit.Log(log, level, "request not answered", fields...)
+	limit.Log(log, level, "request not answered", keysAndValues...)
 }
 
 // SetPlannedOutageDetector registers isPlanned, which reports whether the server is deliberately out of service, as during

@@ -24,8 +24,8 @@ type UploadPart struct {
 }
 
 // Put stores an object with one request.
-func (c *Client) Put(ctx context.Context, bucket, key string, p UploadPart) error {
-	_, err := c.PutObject(ctx, bucket, key, p, p.Size(), p.MD5, "", minio.PutObjectOptions{DisableContentSha256: true})
+func (c *Client) Put(ctx context.Context, bucket, key string, content UploadPart) error {
+	_, err := c.PutObject(ctx, bucket, key, content, content.Size(), content.MD5, "", minio.PutObjectOptions{DisableContentSha256: true})
 	return err
 }
 
@@ -48,8 +48,8 @@ func (c *Client) BeginUpload(ctx context.Context, bucket, key string) (*Upload, 
 }
 
 // SendPart uploads the part with this number, counted from 1. Several parts may be sent at once.
-func (u *Upload) SendPart(ctx context.Context, number int, p UploadPart) error {
-	stored, err := u.client.PutObjectPart(ctx, u.bucket, u.key, u.id, number, p, p.Size(),
+func (u *Upload) SendPart(ctx context.Context, partNumber int, p UploadPart) error {
+	stored, err := u.client.PutObjectPart(ctx, u.bucket, u.key, u.id, partNumber, p, p.Size(),
 		minio.PutObjectPartOptions{Md5Base64: p.MD5, DisableContentSha256: true})
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (u *Upload) SendPart(ctx context.Context, number int, p UploadPart) error {
 
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.sent = append(u.sent, minio.CompletePart{PartNumber: number, ETag: stored.ETag})
+	u.sent = append(u.sent, minio.CompletePart{PartNumber: partNumber, ETag: stored.ETag})
 	return nil
 }
 

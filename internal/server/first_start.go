@@ -19,8 +19,8 @@ type FirstStartMarker struct {
 // NewFirstStartMarker returns a server's marker file, located beside the server's key or in systemd's state directory. The file name
 // contains a hash of the server's identity (its organisation or public key), so that one server's marker file never blocks
 // another server.
-func NewFirstStartMarker(serverKind, identity, keyFile string, env map[string]string) FirstStartMarker {
-	name := fmt.Sprintf("started-%s-%.4x", serverKind, sha256.Sum256([]byte(identity)))
+func NewFirstStartMarker(serverKind, orgIDOrPublicKey, keyFile string, env map[string]string) FirstStartMarker {
+	name := fmt.Sprintf("started-%s-%.4x", serverKind, sha256.Sum256([]byte(orgIDOrPublicKey)))
 	m := FirstStartMarker{kind: serverKind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}
 	if dir, _, _ := strings.Cut(env["STATE_DIRECTORY"], ":"); dir != "" {
 		m.paths = append(m.paths, filepath.Join(dir, name))

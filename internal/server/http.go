@@ -73,9 +73,10 @@ type HTTP struct {
 	announced, failed sync.Once
 }
 
-// OpenHTTPServer locks the data directory, binds the listener, and calls the open function to build the Parts. The context passed to
+// OpenHTTPServer locks the data directory, binds the listener, and calls openParts to build the Parts. The context passed to
 // that function is cancelled when the server stops.
-func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config, open func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
+func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config,
+	openParts func(context.Context, *HTTP) (*Parts, error)) (Server, error) {
 	c.OnLock = p.ClearReadyFile
 	listener, err := httpservice.NewWithDirLock(c, p.Log)
 	if err != nil {
@@ -91,7 +92,7 @@ func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config, open 
 	defer detach()
 	h := &HTTP{Process: p, Listener: listener, Metrics: prometheus.NewRegistry(),
 		stop: stop, ready: make(chan struct{}), broken: make(chan struct{})}
-	if h.parts, err = open(life, h); err != nil {
+	if h.parts, err = openParts(life, h); err != nil {
 		stop()
 		return nil, errors.Join(err, listener.Close())
 	}

@@ -67,9 +67,9 @@ const (
 )
 
 // Run opens a server, runs it, and closes it. The server runs until ctx is done, or until it stops by itself. If the shutdown
-// hangs, Run calls p.Exit. The "open" callback must call p.ClearReadyFile, but only after locking the directory: until then, the
+// hangs, Run calls p.Exit. openServer must call p.ClearReadyFile, but only after locking the directory: until then, the
 // ready file may belong to another running server.
-func Run(ctx context.Context, p *Process, open func(context.Context) (Server, error)) error {
+func Run(ctx context.Context, p *Process, openServer func(context.Context) (Server, error)) error {
 	hangups := make(chan os.Signal, 1)
 	// This handler is never removed, so that SIGHUP cannot kill a server during shutdown.
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -92,7 +92,7 @@ func Run(ctx context.Context, p *Process, open func(context.Context) (Server, er
 	work.Go(func() { manager.Starting(ctx) })
 
 	manager.Send("STATUS=opening the data")
-	s, err := open(ctx)
+	s, err := openServer(ctx)
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return nil // the server was stopped while it was opening

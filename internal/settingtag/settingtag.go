@@ -43,9 +43,9 @@ func Fields(settings any) (all []Field) {
 	return all
 }
 
-// HasOption reports whether the field's comma-separated `setting` tag contains option.
-func (f Field) HasOption(option string) bool {
-	return slices.Contains(strings.Split(f.Tag.Get("setting"), ","), option)
+// HasOption reports whether the field's comma-separated `setting` tag contains tagOption.
+func (f Field) HasOption(tagOption string) bool {
+	return slices.Contains(strings.Split(f.Tag.Get("setting"), ","), tagOption)
 }
 
 // ApplyDefault sets the field to its default if it is zero.

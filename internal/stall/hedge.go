@@ -15,7 +15,7 @@ const HedgeDelay = 2 * time.Second
 // NodeRequestFunc sends the request to one node, and reports whether the response is final. After a final response, no other node
 // is tried. The function must return soon after ctx is done. Each call to onProgress restarts the node's HedgeDelay. Any
 // goroutine may call onProgress.
-type NodeRequestFunc func(ctx context.Context, node int, onProgress func()) (isFinal bool)
+type NodeRequestFunc func(ctx context.Context, nodeIndex int, onProgress func()) (isFinal bool)
 
 // TryNodesWithHedging tries the nodes 0 to nodeCount-1 in turn, starting at firstNode. It returns the node that gave a final
 // response, or -1. After a failure it tries the next node at once. If a node stalls for HedgeDelay, the next node is tried in

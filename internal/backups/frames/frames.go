@@ -33,14 +33,14 @@ type Writer struct {
 }
 
 // NewWriter returns a Writer that starts its output with the given magic line, which identifies the type of backup.
-func NewWriter(w io.Writer, magic string) *Writer {
+func NewWriter(w io.Writer, magicLine string) *Writer {
 	f := &Writer{w: bufio.NewWriterSize(w, buffer), sum: sha256.New()}
-	_, f.Err = f.w.WriteString(magic)
+	_, f.Err = f.w.WriteString(magicLine)
 	return f
 }
 
-func (f *Writer) WriteFrame(kind byte, key string, value []byte) {
-	for _, part := range [][]byte{head(kind, key, value), value} {
+func (f *Writer) WriteFrame(frameKind byte, key string, value []byte) {
+	for _, part := range [][]byte{head(frameKind, key, value), value} {
 		f.sum.Write(part)
 		if f.Err == nil {
 			_, f.Err = f.w.Write(part)
@@ -76,10 +76,10 @@ func NewReader(r io.Reader) *Reader {
 	return &Reader{in: bufio.NewReaderSize(r, buffer), sum: sha256.New()}
 }
 
-// MatchMagic reads the first line and reports whether it equals magic.
-func (r *Reader) MatchMagic(magic string) bool {
+// MatchMagic reads the first line and reports whether it equals magicLine.
+func (r *Reader) MatchMagic(magicLine string) bool {
 	line, _ := r.in.ReadSlice('\n')
-	return string(line) == magic
+	return string(line) == magicLine
 }
 
 // ReadFrame reads the next frame. The checksum is in the last frame, so earlier frames are unverified until that frame is read. Every

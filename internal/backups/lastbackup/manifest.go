@@ -41,7 +41,7 @@ func OpenManifest(dataDir string) *Manifest {
 }
 
 // Add appends an entry and syncs it to disk. The name must not contain whitespace.
-func (m *Manifest) Add(name string, size uint64) error {
+func (m *Manifest) Add(fileName string, size uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
@@ -54,7 +54,7 @@ func (m *Manifest) Add(name string, size uint64) error {
 	}
 
 	// Begin with a newline, so that a partly written earlier line cannot corrupt this one.
-	_, err = fmt.Fprintf(file, "\n%s %d", name, size)
+	_, err = fmt.Fprintf(file, "\n%s %d", fileName, size)
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
@@ -81,8 +81,8 @@ func (m *Manifest) Text() ([]byte, error) {
 }
 
 // UnlistedNames returns the names that are not in the manifest. It returns nil if the manifest cannot be read.
-func (m *Manifest) UnlistedNames(names []string) []string {
-	if len(names) == 0 {
+func (m *Manifest) UnlistedNames(fileNames []string) []string {
+	if len(fileNames) == 0 {
 		return nil
 	}
 	text, err := m.Text()
@@ -91,7 +91,7 @@ func (m *Manifest) UnlistedNames(names []string) []string {
 	}
 
 	known := ParseManifest(text)
-	return slices.DeleteFunc(names, func(name string) bool { return known[name] != nil })
+	return slices.DeleteFunc(fileNames, func(name string) bool { return known[name] != nil })
 }
 
 // FileSizes maps a file name to its recorded sizes. There can be several, because files at two backup destinations can share a name.
