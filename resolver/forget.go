@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Forget makes the next Resolve of id query the registry. It drops the record's history, the cached answer or proof of absence,
+// Forget makes the next Resolve of recordID query the registry. It drops the record's history, the cached answer or proof of absence,
 // and any cached failure. A fetch that began before the call is neither cached nor shared with later callers.
 //
 // Forget keeps the data that detects a rollback or fork of the log: proved entry counts, checkpoints and evidence. It also keeps
@@ -17,15 +17,15 @@ import (
 // any time.
 //
 // The error is an *Error of kind Invalid or CacheFailed.
-func (r *Resolver) Forget(id registry.ID) error {
-	if _, err := registry.ParseID(string(id)); err != nil {
+func (r *Resolver) Forget(recordID registry.ID) error {
+	if _, err := registry.ParseID(string(recordID)); err != nil {
 		return errorf(Invalid, "%v", err)
 	}
 
 	// Answers are cached per country, and answerCache.forget covers only the countries that this process has contacted. An
 	// earlier process may have used the same Cache, so also pass the identifier's country and the passport's last known country.
-	home, err := r.home(id, nil)
-	evictErr := r.answers.forget(id, id.Country(), home)
+	home, err := r.home(recordID, nil)
+	evictErr := r.answers.forget(recordID, recordID.Country(), home)
 	return cmp.Or(evictErr, err)
 }
 

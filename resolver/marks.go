@@ -22,10 +22,10 @@ import (
 
 // Mark returns a summary of what this resolver has proved about a result's record, for use as Query.Since. The summary
 // has at most 200 bytes, and may be stored. The error is an *Error of kind CacheFailed.
-func (r *Resolver) Mark(result *Result) ([]byte, error) {
-	country, _ := proof.SplitOrigin(result.Proof.Origin)
+func (r *Resolver) Mark(lookupResult *Result) ([]byte, error) {
+	country, _ := proof.SplitOrigin(lookupResult.Proof.Origin)
 	s := r.store.forCountry(country, nil)
-	k := merkle.RecordKey(string(result.ID))
+	k := merkle.RecordKey(string(lookupResult.ID))
 	known, err := s.count(k)
 	if err != nil {
 		return nil, err

@@ -30,13 +30,13 @@ func AddKey(r *registry.Record, use registry.Use, keyID string, key jws.Multikey
 	return nil
 }
 
-// KeyID returns the id to use for a key in the record r, given the operations that preceded r. If r already lists the key, the
+// KeyID returns the id to use for a key in a record, given the operations that preceded it. If the record already lists the key, the
 // result is the key's existing id. For a new key, the result is the first free "<use>-<n>" that no other key has ever had. Ids
 // must not be reused, because JWT libraries cache keys by id. With a reused id, a library would reject the new key and accept the
 // old one.
-func KeyID(earlierOps []registry.Accepted, r *registry.Record, use registry.Use, key jws.Multikey) string {
+func KeyID(earlierOps []registry.Accepted, record *registry.Record, use registry.Use, key jws.Multikey) string {
 	taken := TakenKeyIDs(earlierOps, key)
-	for _, listed := range r.Keys {
+	for _, listed := range record.Keys {
 		if listed.Key == key {
 			return listed.ID
 		}
@@ -80,10 +80,10 @@ func RemoveKey(r *registry.Record, keyID string) error {
 
 // RetireKey marks the key with this id as retired at the given time. The key's earlier signatures stay valid. If the key is
 // retired already, its retirement time does not change. The error's kind is Invalid if r lists no such key.
-func RetireKey(r *registry.Record, keyID string, unixSeconds int64) error {
+func RetireKey(r *registry.Record, keyID string, retiredAtUnixSeconds int64) error {
 	i, err := find(r, keyID)
 	if err == nil && r.Keys[i].Retired == nil {
-		r.Keys[i].Retired = &unixSeconds
+		r.Keys[i].Retired = &retiredAtUnixSeconds
 	}
 	return err
 }

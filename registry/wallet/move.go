@@ -12,10 +12,10 @@ import (
 
 // Transfer returns a draft that begins a move to another country. A stronger key can undo the transfer within the recovery
 // window. Once the window has passed, complete the move with FetchClosing and Closing.Arrival.
-func Transfer(history *registry.Replay, to registry.Country) *Draft {
+func Transfer(history *registry.Replay, destination registry.Country) *Draft {
 	d := Update(history)
 	d.Act = registry.Transfer
-	d.To = to
+	d.To = destination
 	return d
 }
 
@@ -67,8 +67,8 @@ func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 
 // Arrival signs the arrival statement, which is submitted to the destination with c.Pages. The key must be one of the transfer's
 // rotation keys.
-func (c Closing) Arrival(key jws.Signer, source registry.Country, now time.Time) (string, error) {
+func (c Closing) Arrival(rotationKey jws.Signer, source registry.Country, now time.Time) (string, error) {
 	m, err := registry.ArrivalContent{Sub: c.Bundle.Record.ID, From: source, Seal: registry.DigestOf(c.Bundle.Seal.Root),
-		Iat: now.Unix()}.Sign(key)
+		Iat: now.Unix()}.Sign(rotationKey)
 	return m.Compact(), err
 }

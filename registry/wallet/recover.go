@@ -30,28 +30,28 @@ func Recover(history *registry.Replay, firstToUndo registry.OpID) (*Draft, error
 		"or can no longer be undone", firstToUndo)
 }
 
-// RestoredSigners looks at the keys that signed the operations undone by d, and returns those that d's record still lists as
+// RestoredSigners looks at the keys that signed the operations that the recovery undoes, and returns those that its record still lists as
 // rotation keys. If such a key was stolen and stays in the record, the thief can change the record again.
-func RestoredSigners(history *registry.Replay, d *Draft) (signers []jws.Multikey) {
+func RestoredSigners(history *registry.Replay, recovery *Draft) (signers []jws.Multikey) {
 	undone := false
 	for _, s := range history.Lineage().Stack {
-		undone = undone || s.Op == d.Undo
-		if undone && d.Record.Entitled(s.Signer) && !slices.Contains(signers, s.Signer) {
+		undone = undone || s.Op == recovery.Undo
+		if undone && recovery.Record.Entitled(s.Signer) && !slices.Contains(signers, s.Signer) {
 			signers = append(signers, s.Signer)
 		}
 	}
 	return signers
 }
 
-// Undoable returns the operations that the given key can still undo, oldest first. Undoing an operation also undoes all later
+// Undoable returns the operations that rotationKey can still undo, oldest first. Undoing an operation also undoes all later
 // ones.
-func Undoable(history *registry.Replay, key jws.Signer, now time.Time) (operations []registry.EffectiveOperation, err error) {
+func Undoable(history *registry.Replay, rotationKey jws.Signer, now time.Time) (operations []registry.EffectiveOperation, err error) {
 	for _, s := range history.Lineage().Stack {
 		d, err := Recover(history, s.Op)
 		if err != nil {
 			return nil, err
 		}
-		op, err := d.Sign(key, now)
+		op, err := d.Sign(rotationKey, now)
 		if err != nil {
 			return nil, err
 		}

@@ -75,11 +75,11 @@ func (l *Loss) backup() (last *registry.Record) {
 //
 // If possible, the operation also undoes changes that others have signed since the restore. The error's kind is Forbidden if
 // another key must sign.
-func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, issuedAt time.Time, err error) {
+func (l *Loss) Repair(rotationKey jws.Signer, now time.Time) (d *Draft, issuedAt time.Time, err error) {
 	if !l.Repairable() {
 		return nil, now, registry.Errorf(registry.Conflict, "this wallet has nothing to sign again in %s", l.id)
 	}
-	undo, err := l.firstUnwanted(key, now)
+	undo, err := l.firstUnwanted(rotationKey, now)
 	if err != nil {
 		return nil, now, err
 	}
@@ -90,7 +90,7 @@ func (l *Loss) Repair(key jws.Signer, now time.Time) (d *Draft, issuedAt time.Ti
 		if d, err = Recover(l.Now, undo); err != nil {
 			return nil, now, err
 		}
-	case !l.Now.InForce().Entitled(key.Public().Multikey()):
+	case !l.Now.InForce().Entitled(rotationKey.Public().Multikey()):
 		return nil, now, l.wrongKey(wanted)
 	case sameRecord(wanted, l.Now.InForce()) && l.end() != nil:
 		d = l.end()

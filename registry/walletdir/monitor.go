@@ -32,9 +32,9 @@ type HolderNotice struct {
 	about []string // the deduplication key: operation IDs, or the kind of a failure
 }
 
-// NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inv is nil after an
+// NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inventory is nil after an
 // erasure. The function "advice" returns the notice's last lines, which tell the holder what to do about the changes.
-func NoticeOfChanges(id registry.ID, news wallet.News, inv *StrandInventory, now time.Time,
+func NoticeOfChanges(id registry.ID, news wallet.News, inventory *StrandInventory, now time.Time,
 	advice func(ops []string) []string) HolderNotice {
 	n := HolderNotice{Event: EventChanged, Subject: "Your data passport was changed"}
 	if news.Erasure {
@@ -44,12 +44,12 @@ func NoticeOfChanges(id registry.ID, news wallet.News, inv *StrandInventory, now
 		return n
 	}
 
-	if inv.History.Lineage().Kind == registry.Organisation {
+	if inventory.History.Lineage().Kind == registry.Organisation {
 		n.Subject = "The record of your organisation was changed"
 	}
 	n.Lines = []string{string(id) + " has changes that you have not confirmed here."}
 	for _, o := range news.Operations {
-		lines, until := ExplainOperation(inv, o, now)
+		lines, until := ExplainOperation(inventory, o, now)
 		n.about = append(n.about, string(o.Operation.Name))
 		n.Lines = append(n.Lines, "", stamp(o.Time.Time())+", signed by "+string(o.Operation.Signer)+":")
 		n.Lines = append(n.Lines, lines...)
@@ -168,17 +168,17 @@ func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) 
 
 // ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. undoDeadline
 // is zero if the operation cannot be undone.
-func ExplainOperation(inv *StrandInventory, o registry.Accepted, now time.Time) (lines []string, undoDeadline time.Time) {
-	for _, text := range inv.EffectsOf(o.Operation.Seq).Texts() {
+func ExplainOperation(inv *StrandInventory, operation registry.Accepted, now time.Time) (lines []string, undoDeadline time.Time) {
+	for _, text := range inv.EffectsOf(operation.Operation.Seq).Texts() {
 		lines = append(lines, "  "+text)
 	}
 	window := inv.History.Window()
 	able := inv.History.Lineage().Undoable(registry.MillisOf(now), window)
-	if !slices.ContainsFunc(able, func(s registry.EffectiveOperation) bool { return s.Op == o.Operation.Name }) {
+	if !slices.ContainsFunc(able, func(s registry.EffectiveOperation) bool { return s.Op == operation.Operation.Name }) {
 		const final = "  This cannot be undone: the time is over, or the strongest key has signed it or a later change."
 		return append(lines, final), undoDeadline
 	}
-	undoDeadline = o.Time.Add(window).Time()
+	undoDeadline = operation.Time.Add(window).Time()
 	timeLeft := formatTimeLeft(undoDeadline.Sub(now))
 	return append(lines, fmt.Sprintf("  You have %s to undo this, until %s.", timeLeft, stamp(undoDeadline))), undoDeadline
 }

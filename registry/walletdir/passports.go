@@ -42,19 +42,19 @@ type lastSent struct {
 
 // RecordSentOperation records an operation that a registry has accepted, so that ListPassports includes the operation's passport
 // even without a proof.
-func RecordSentOperation(dir wallet.Dir, registryURL string, l wallet.Letter) error {
-	if dir == "" || l.IsStatement() {
+func RecordSentOperation(dir wallet.Dir, registryURL string, sent wallet.Letter) error {
+	if dir == "" || sent.IsStatement() {
 		return nil
 	}
-	op, err := registry.ReplayOperation([]byte(l.Object))
+	op, err := registry.ReplayOperation([]byte(sent.Object))
 	if err != nil {
 		return err
 	}
-	path := Path(dir, "passports", string(l.ID.Create())+".json")
+	path := Path(dir, "passports", string(sent.ID.Create())+".json")
 	if _, unknown := os.Stat(path); unknown != nil && (op.Record == nil || op.Record.Kind != registry.Passport) {
 		return nil
 	}
-	return WriteJSON(path, lastSent{FileFormatVersion, registryURL, l.Object})
+	return WriteJSON(path, lastSent{FileFormatVersion, registryURL, sent.Object})
 }
 
 type byID map[registry.ID]*PassportSummary

@@ -111,14 +111,14 @@ func ParseUnsignedChange(fileName string, text []byte) (u UnsignedChange, err er
 
 // Sign signs the change, and dates it with sendTime, the time at which the change will be sent. Sign fails if the change would be
 // invalid at that time.
-func (u UnsignedChange) Sign(key jws.Signer, sendTime time.Time) (*registry.Operation, error) {
+func (u UnsignedChange) Sign(rotationKey jws.Signer, sendTime time.Time) (*registry.Operation, error) {
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); sendTime.Unix()+u.Policy.MaxClockSkew < last.Unix() {
 		return nil, registry.Errorf(registry.Invalid,
 			"this machine's clock says %s, which is before the record's last change at %s: set the clock to the correct time",
 			stamp(sendTime), stamp(last))
 	}
-	op, err := u.draftAt(sendTime).Sign(key, sendTime)
+	op, err := u.draftAt(sendTime).Sign(rotationKey, sendTime)
 	if err != nil {
 		return nil, err
 	}

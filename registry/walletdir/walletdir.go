@@ -18,7 +18,7 @@ import (
 const FileFormatVersion = 1
 
 // ReadJSON decodes a file of the wallet directory. The error is fs.ErrNotExist if there is none.
-func ReadJSON(path string, into any) error {
+func ReadJSON(path string, target any) error {
 	text, err := hostfs.ReadFile(path)
 	if err != nil {
 		return err
@@ -26,7 +26,7 @@ func ReadJSON(path string, into any) error {
 	if err := formatversion.CheckJSON(path, text, FileFormatVersion); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(text, into); err != nil {
+	if err := json.Unmarshal(text, target); err != nil {
 		return DamagedFileError(path, err)
 	}
 	return nil
@@ -34,17 +34,17 @@ func ReadJSON(path string, into any) error {
 
 // ReadJSONStreaming is like ReadJSON, but does not hold the whole file in memory. versionField must point to the "v" field of the
 // value being decoded.
-func ReadJSONStreaming(path string, into any, versionField *int) error {
+func ReadJSONStreaming(path string, target any, versionField *int) error {
 	f, err := hostfs.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	err = json.UnmarshalRead(f, into)
+	err = json.UnmarshalRead(f, target)
 	if err == nil && *versionField == FileFormatVersion {
 		return nil
 	}
-	if cause := ReadJSON(path, new(struct{})); cause != nil || err == nil { // Read gives a better error for a file from a newer release
+	if cause := ReadJSON(path, new(struct{})); cause != nil || err == nil { // ReadJSON explains a file from a newer release
 		return cause
 	}
 	return DamagedFileError(path, err)

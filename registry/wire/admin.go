@@ -210,12 +210,12 @@ type HistoryCheck struct {
 }
 
 // Add adds the counts of another HistoryCheck to c, and keeps the earlier FirstBadEntry.
-func (c *HistoryCheck) Add(part HistoryCheck) {
-	c.Verified += part.Verified
-	c.Unverifiable += part.Unverifiable
-	c.Unchecked += part.Unchecked
-	if part.FirstBadEntry != 0 && (c.FirstBadEntry == 0 || part.FirstBadEntry < c.FirstBadEntry) {
-		c.FirstBadEntry = part.FirstBadEntry
+func (c *HistoryCheck) Add(other HistoryCheck) {
+	c.Verified += other.Verified
+	c.Unverifiable += other.Unverifiable
+	c.Unchecked += other.Unchecked
+	if other.FirstBadEntry != 0 && (c.FirstBadEntry == 0 || other.FirstBadEntry < c.FirstBadEntry) {
+		c.FirstBadEntry = other.FirstBadEntry
 	}
 }
 

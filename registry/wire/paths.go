@@ -132,14 +132,14 @@ const (
 func RecordPath(id registry.ID) string { return PathRecords + string(id) }
 
 // HistoryPath returns the path that lists a record's operations. The list begins after the operation whose seq is *afterSeq, or
-// with the first operation if that pointer is nil. If limit is 0, the registry uses DefaultPage.
-func HistoryPath(id registry.ID, afterSeq *uint64, limit int) string {
+// with the first operation if that pointer is nil. If maxEntries is 0, the registry uses DefaultPage.
+func HistoryPath(id registry.ID, afterSeq *uint64, maxEntries int) string {
 	q := url.Values{}
 	if afterSeq != nil {
 		q.Set(ParamAfter, strconv.FormatUint(*afterSeq, 10))
 	}
-	if limit > 0 {
-		q.Set(ParamLimit, strconv.Itoa(limit))
+	if maxEntries > 0 {
+		q.Set(ParamLimit, strconv.Itoa(maxEntries))
 	}
 	return withQuery(RecordPath(id)+SuffixOperations, q)
 }
@@ -163,14 +163,14 @@ func BundlePath(id registry.ID, q proof.Query, waitUntilPublished bool) string {
 	return withQuery(RecordPath(id)+SuffixBundle, v)
 }
 
-// EventsPath returns the path of the events after a cursor. If limit is 0, there is no limit.
-func EventsPath(after Cursor, limit int, keepStreaming bool) string {
-	return withQuery(PathEvents, eventsQuery(after, limit, keepStreaming))
+// EventsPath returns the path of the events after a cursor. If maxEvents is 0, there is no limit.
+func EventsPath(after Cursor, maxEvents int, keepStreaming bool) string {
+	return withQuery(PathEvents, eventsQuery(after, maxEvents, keepStreaming))
 }
 
 // SealsPath is like EventsPath, but includes the log's seals.
-func SealsPath(after Cursor, limit int, keepStreaming bool) string {
-	q := eventsQuery(after, limit, keepStreaming)
+func SealsPath(after Cursor, maxEvents int, keepStreaming bool) string {
+	q := eventsQuery(after, maxEvents, keepStreaming)
 	q.Set(ParamSeals, "true")
 	return withQuery(PathEvents, q)
 }

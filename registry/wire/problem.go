@@ -195,8 +195,8 @@ func known(k registry.Kind) bool {
 // ReadProblem returns the typed error for a non-2xx response. The body may be anything. If it is not a problem document, the
 // response did not come from a registry, and the error says so. If the body has no "retryAfter" field, the Retry-After header is
 // used. The header may hold seconds or a date. The argument "now" is the client's current time.
-func ReadProblem(status int, header http.Header, body []byte, now time.Time) *registry.Error {
-	p, unread := decodeProblem(status, header, body)
+func ReadProblem(httpStatus int, header http.Header, body []byte, now time.Time) *registry.Error {
+	p, unread := decodeProblem(httpStatus, header, body)
 	if p.RetryAfter == 0 {
 		p.RetryAfter = int64(math.Ceil(httpheader.ParseRetryAfter(header, now).Seconds()))
 	}
@@ -204,7 +204,7 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 	err := p.Err()
 	if unread != "" {
 		err.Detail = unread
-		err.Cause = cause.FromHTTPStatus(status).ErrorOrNil()
+		err.Cause = cause.FromHTTPStatus(httpStatus).ErrorOrNil()
 	}
 	err.RequestID = cmp.Or(httpheader.ParseRequestID(header), err.RequestID)
 	return err

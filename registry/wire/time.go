@@ -37,10 +37,10 @@ func (t *Time) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// AppendTime appends m in the format of Time.
-func AppendTime(dst []byte, m registry.Millis) []byte {
-	dst = appendSeconds(dst, m)
-	ms := m.Time().Nanosecond() / 1e6
+// AppendTime appends timestamp in the format of Time.
+func AppendTime(dst []byte, timestamp registry.Millis) []byte {
+	dst = appendSeconds(dst, timestamp)
+	ms := timestamp.Time().Nanosecond() / 1e6
 	return append(dst, '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 

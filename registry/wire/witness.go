@@ -43,8 +43,8 @@ func (a AddCheckpoint) Bytes() []byte {
 }
 
 // ParseAddCheckpoint parses a request body. It does not validate the checkpoint. The error's kind is Invalid.
-func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
-	head, checkpoint, _ := strings.Cut(string(body), "\n\n")
+func ParseAddCheckpoint(requestBody []byte) (a AddCheckpoint, err error) {
+	head, checkpoint, _ := strings.Cut(string(requestBody), "\n\n")
 	lines := strings.SplitN(head, "\n", 1+maxProofHashes)
 	a.Old, _ = strconv.ParseInt(strings.TrimPrefix(lines[0], "old "), 10, 64)
 	for _, line := range lines[1:] {
@@ -54,7 +54,7 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 
 	// The format is canonical, so re-encoding the result and comparing it with the body detects every parse error above.
 	a.Checkpoint = checkpoint
-	if a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
+	if a.Old < 0 || !bytes.Equal(a.Bytes(), requestBody) {
 		return AddCheckpoint{}, registry.Errorf(registry.Invalid,
 			`expected the line "old SIZE", at most %d lines with a hash in base64, an empty line, and a checkpoint`, maxProofHashes)
 	}

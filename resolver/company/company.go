@@ -54,11 +54,11 @@ type Company struct {
 
 // New returns a Company that signs with the given signer. The company's record must list that signer's key with the use "sign".
 // New does no I/O.
-func New(signer grant.Signer, r *resolver.Resolver, o Options) *Company {
+func New(companySigner grant.Signer, r *resolver.Resolver, o Options) *Company {
 	if o.Transport == nil {
 		o.Transport = fetch.NewTransport(nil)
 	}
-	return &Company{by: signer, resolver: r, options: o, local: fetch.WithLocalhost(o.Transport)}
+	return &Company{by: companySigner, resolver: r, options: o, local: fetch.WithLocalhost(o.Transport)}
 }
 
 // Close closes the idle connections to gates. It leaves the resolver open.

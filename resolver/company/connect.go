@@ -213,11 +213,11 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 // ResumeAt is like Resume, for a grant whose vault is gone and so cannot report the successor. The caller supplies the
 // successor's ID and provider, as received from the holder. The successor is verified as usual, and passed to
 // Options.OnReplaced.
-func (c *Company) ResumeAt(ctx context.Context, g *grant.Grant, provider registry.ID, successor grant.Name) (*Access, error) {
-	if g.Aud == provider && g.Name == successor {
-		return c.Resume(ctx, g)
+func (c *Company) ResumeAt(ctx context.Context, storedGrant *grant.Grant, provider registry.ID, successorID grant.Name) (*Access, error) {
+	if storedGrant.Aud == provider && storedGrant.Name == successorID {
+		return c.Resume(ctx, storedGrant)
 	}
-	conn, err := c.followFrom(ctx, g, nil, &grant.Error{Reason: grant.Replaced, Provider: provider, Successor: successor})
+	conn, err := c.followFrom(ctx, storedGrant, nil, &grant.Error{Reason: grant.Replaced, Provider: provider, Successor: successorID})
 	if err != nil {
 		return nil, err
 	}

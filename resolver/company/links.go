@@ -17,8 +17,8 @@ import (
 // attestor passes, so check each link's issuer (Iss) if you trust only some attestors.
 //
 // The error's reason is WrongAnswer, or a reason from grant.Attestation.Verify.
-func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, asked []grant.LinkAsk) ([]*grant.Attestation, error) {
-	if err := g.Answers(asked); err != nil {
+func (c *Company) VerifyLinks(ctx context.Context, g *grant.Grant, requestedLinks []grant.LinkAsk) ([]*grant.Attestation, error) {
+	if err := g.Answers(requestedLinks); err != nil {
 		return nil, grant.Errorf(WrongAnswer, "%v", err)
 	}
 	links := g.Shown()

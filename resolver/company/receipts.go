@@ -167,9 +167,9 @@ func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Rec
 
 // GiveUp permanently revokes a grant, and returns the verified receipt. If the grant was replaced, GiveUp revokes the successor.
 // GiveUp is idempotent. The errors are those of Resume.
-func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
+func (c *Company) GiveUp(ctx context.Context, unwantedGrant *grant.Grant) (*grant.Receipt, error) {
 	for range maxSuccessors {
-		r, err := c.revoke(ctx, g)
+		r, err := c.revoke(ctx, unwantedGrant)
 		if err == nil && r.Event == grant.EventRevoked {
 			return r, nil
 		}
@@ -179,13 +179,13 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 
 		// The grant was replaced, so revoke its successor next. Company.follow verifies the successor first: a gate could
 		// otherwise make us give up the grant of another customer.
-		conn, err := c.follow(ctx, g, nil)
+		conn, err := c.follow(ctx, unwantedGrant, nil)
 		if err != nil {
 			return nil, err
 		}
-		g = conn.grant
+		unwantedGrant = conn.grant
 	}
-	return nil, grant.Errorf(FalseSuccessor, "the gates name too many successors (replacement grants) of the grant %s", g.Name)
+	return nil, grant.Errorf(FalseSuccessor, "the gates name too many successors (replacement grants) of the grant %s", unwantedGrant.Name)
 }
 
 // revoke ends one grant at its vault, and returns its verified last receipt.

@@ -106,14 +106,14 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	return provider, name, nil
 }
 
-// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. g must have come from Accept or
+// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. storedGrant must have come from Accept or
 // OnReplaced.
 //
 // The error's reason is FalseSuccessor, or comes from grant.Check or package vault. The reason is vault.WrongGate if the gate
 // (the vault's server) does not belong to the provider, or if the gate returns an invalid grant. The reason is vault.Unauthorised
 // if the gate knows no such grant for this company.
-func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
-	conn, err := c.follow(ctx, g, nil)
+func (c *Company) Resume(ctx context.Context, storedGrant *grant.Grant) (*Access, error) {
+	conn, err := c.follow(ctx, storedGrant, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -123,8 +123,8 @@ func (c *Company) Resume(ctx context.Context, g *grant.Grant) (*Access, error) {
 // ResumeVerified is like Resume, but does not resolve the holder's passport. It relies on the gate to check the
 // holder's keys, as a token renewal does. Use it to check all your grants without one registry request per grant. A
 // successor is still verified.
-func (c *Company) ResumeVerified(ctx context.Context, g *grant.Grant) (*Access, error) {
-	conn, err := c.follow(ctx, g, g)
+func (c *Company) ResumeVerified(ctx context.Context, verifiedGrant *grant.Grant) (*Access, error) {
+	conn, err := c.follow(ctx, verifiedGrant, verifiedGrant)
 	if err != nil {
 		return nil, err
 	}

@@ -14,10 +14,10 @@ const maxCompanies = 10_000 // per country
 // ActiveCompanyIDs returns the IDs of a country's first 10,000 active companies. A company is an organisation that is accredited to
 // receive people's data. If the country has more than 10,000, ActiveCompanyIDs logs a warning. The list is not verified: call
 // FindBypassingCache for each identifier.
-func (s *Server) ActiveCompanyIDs(ctx context.Context, c ServedCountry) (ids []registry.ID, err error) {
-	listed, err := s.listActive(ctx, c, registry.RoleRecipient, maxCompanies)
+func (s *Server) ActiveCompanyIDs(ctx context.Context, country ServedCountry) (ids []registry.ID, err error) {
+	listed, err := s.listActive(ctx, country, registry.RoleRecipient, maxCompanies)
 	if errors.Is(err, client.ErrTooManyOrganisations) {
-		s.log.Warn("the list of a country's companies is incomplete", "country", c.Code, "error", err)
+		s.log.Warn("the list of a country's companies is incomplete", "country", country.Code, "error", err)
 	} else if err != nil {
 		return nil, err
 	}

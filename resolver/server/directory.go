@@ -93,8 +93,8 @@ const (
 //
 // To build this list, the registry scans all its organisations. The default rate limit allows a scan of 10,000 organisations per
 // second.
-func (s *Server) ActiveOrganisations(ctx context.Context, c ServedCountry, role registry.Role) ([]*resolver.Result, error) {
-	listed, listErr := s.listActive(ctx, c, role, maxProviders)
+func (s *Server) ActiveOrganisations(ctx context.Context, country ServedCountry, role registry.Role) ([]*resolver.Result, error) {
+	listed, listErr := s.listActive(ctx, country, role, maxProviders)
 
 	found := make([]*resolver.Result, len(listed))
 	var work errgroup.Group

@@ -68,33 +68,33 @@ func (l *FetchLogger) EvidenceCount() int {
 }
 
 // ObserveFetch records the result of one fetch. Use it as resolver.Options.OnFetch.
-func (l *FetchLogger) ObserveFetch(country registry.Country, e *resolver.Error) {
+func (l *FetchLogger) ObserveFetch(country registry.Country, fetchErr *resolver.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if e == nil || e.Kind == resolver.Absent { // a proof that the record does not exist is a success too
+	if fetchErr == nil || fetchErr.Kind == resolver.Absent { // a proof that the record does not exist is a success too
 		l.counts.WithLabelValues(string(country), "proved").Inc()
 		l.recovered(country)
 		return
 	}
 
-	result := string(e.Kind)
-	if e.Lie != nil {
+	result := string(fetchErr.Kind)
+	if fetchErr.Lie != nil {
 		result = "lie"
 	}
 	l.counts.WithLabelValues(string(country), result).Inc()
 
 	o := l.outages[country]
 	if o == nil {
-		o = &outage{began: time.Now(), cause: errtext.TextForOperator(e)}
+		o = &outage{began: time.Now(), cause: errtext.TextForOperator(fetchErr)}
 		l.outages[country] = o
 	}
 	o.failures++
 
-	if f := (failure{country, e.Kind, e.Lie != nil}); time.Since(l.logged[f]) > repeatAfter {
+	if f := (failure{country, fetchErr.Kind, fetchErr.Lie != nil}); time.Since(l.logged[f]) > repeatAfter {
 		l.logged[f] = time.Now()
 		o.logged = true
-		l.logFailure(country, e)
+		l.logFailure(country, fetchErr)
 	}
 }
 

@@ -20,7 +20,7 @@ type IDList struct {
 	Version   string // the result of FingerprintFiles just before the list was read
 }
 
-// Item is an identifier in a IDList, with its line number.
+// Item is an identifier in an IDList, with its line number.
 type Item struct {
 	ID   registry.ID
 	Line int

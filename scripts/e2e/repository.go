@@ -27,9 +27,9 @@ func RepoRoot() string {
 }
 
 // ReadFile returns the content of a file, whose path is relative to the repository's root.
-func ReadFile(t *testing.T, path string) string {
+func ReadFile(t *testing.T, pathFromRepoRoot string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(RepoRoot(), filepath.FromSlash(path)))
+	text, err := os.ReadFile(filepath.Join(RepoRoot(), filepath.FromSlash(pathFromRepoRoot)))
 	if err != nil {
 		t.Fatal(err)
 	}

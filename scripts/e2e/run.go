@@ -16,11 +16,11 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Command returns a command that runs in dir, with env added to the current environment.
-func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
-	cmd := exec.Command(name, args...)
+// Command returns a command that runs in dir, with extraEnv added to the current environment.
+func Command(dir string, extraEnv []string, program string, args ...string) *exec.Cmd {
+	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), env...)
+	cmd.Env = append(os.Environ(), extraEnv...)
 	return cmd
 }
 
@@ -29,11 +29,11 @@ func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
 const Timeout = 10 * time.Minute
 
 // Run runs a program and returns its output. If the program fails, Run fails the test and shows the output.
-func Run(t testing.TB, dir string, env []string, name string, args ...string) string {
+func Run(t testing.TB, dir string, extraEnv []string, program string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
 	defer cancel()
-	out, err := proc.ExecOutput(ctx, Command(dir, env, name, args...))
+	out, err := proc.ExecOutput(ctx, Command(dir, extraEnv, program, args...))
 	if err != nil {
 		t.Fatal(err)
 	}

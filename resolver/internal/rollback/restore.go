@@ -74,8 +74,8 @@ func JudgeAfterRestore(f SubjectFacts) RestoreVerdict {
 // RequiredMarks returns the marks (summaries of proved history) that a record must satisfy, oldest first. The stored mark may be
 // nil. If the high-water mark is newer than the stored mark, the record must satisfy both. The high-water mark can be newer if an
 // earlier release wrote it, or if a provider was proved without its history.
-func RequiredMarks(stored *repair.Mark, known HighWaterMark) []repair.Mark {
-	counted := repair.Mark{Opening: known.Opening, TimelineNumber: known.TimelineNumber}
+func RequiredMarks(stored *repair.Mark, highWater HighWaterMark) []repair.Mark {
+	counted := repair.Mark{Opening: highWater.Opening, TimelineNumber: highWater.TimelineNumber}
 	switch {
 	case stored == nil:
 		return []repair.Mark{counted}
@@ -102,8 +102,8 @@ func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, markAbroad r
 
 // IsMarkApplicable reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
 // country applies even if this log was never restored, because a thief may have moved the passport here from a restored country.
-func IsMarkApplicable(mark repair.Mark, timeline uint64) bool {
-	return mark.TimelineNumber < timeline || mark.IsForDestinationCountry()
+func IsMarkApplicable(mark repair.Mark, proofTimeline uint64) bool {
+	return mark.TimelineNumber < proofTimeline || mark.IsForDestinationCountry()
 }
 
 // NeedsMark reports whether the resolver must store a repair.Mark for a proved record.

@@ -47,17 +47,17 @@ func (c *CountryState) Node(url string) *Node {
 
 // HedgeCounts returns the number of duplicates sent for stalled requests, and the number of parallel attempts started
 // because a node was slow.
-func (c *CountryState) HedgeCounts() (hedges, attempts uint64) {
+func (c *CountryState) HedgeCounts() (duplicateRequests, parallelAttempts uint64) {
 	return c.hedges.hedges(), c.attempts.hedges()
 }
 
 // WithIdleTimeout returns a context that is cancelled once all these nodes have been silent for the given duration.
-func (c *CountryState) WithIdleTimeout(ctx context.Context, limit time.Duration, urls ...string) (_ context.Context, stop func()) {
-	all := make([]*stall.Activity, len(urls))
-	for i, url := range urls {
+func (c *CountryState) WithIdleTimeout(ctx context.Context, maxSilence time.Duration, nodeURLs ...string) (_ context.Context, stop func()) {
+	all := make([]*stall.Activity, len(nodeURLs))
+	for i, url := range nodeURLs {
 		all[i] = &c.Node(url).activity
 	}
-	return stall.WithIdleTimeout(ctx, limit, all...)
+	return stall.WithIdleTimeout(ctx, maxSilence, all...)
 }
 
 // ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing

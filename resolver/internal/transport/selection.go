@@ -69,20 +69,20 @@ func (c *CountryState) hangs(urls []string, i int, began time.Time) bool {
 }
 
 // PreferredNodeIndex returns the index of the node to try first.
-func (c *CountryState) PreferredNodeIndex(urls []string) int {
+func (c *CountryState) PreferredNodeIndex(nodeURLs []string) int {
 	c.mu.Lock()
-	preferred := max(0, slices.Index(urls, c.preferred))
+	preferred := max(0, slices.Index(nodeURLs, c.preferred))
 	c.mu.Unlock()
 
-	if len(urls) < 2 {
+	if len(nodeURLs) < 2 {
 		return preferred
 	}
-	return c.leastLimited(urls, preferred)
+	return c.leastLimited(nodeURLs, preferred)
 }
 
-// SkipNode makes later calls start at the node after urls[nodeIndex].
-func (c *CountryState) SkipNode(urls []string, nodeIndex int) {
-	c.prefer(urls[(nodeIndex+1)%len(urls)])
+// SkipNode makes later calls start at the node after nodeURLs[nodeIndex].
+func (c *CountryState) SkipNode(nodeURLs []string, nodeIndex int) {
+	c.prefer(nodeURLs[(nodeIndex+1)%len(nodeURLs)])
 }
 
 func (c *CountryState) prefer(url string) {

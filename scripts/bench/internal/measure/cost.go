@@ -29,9 +29,9 @@ func (c *WriteCost) Add(other WriteCost) {
 // PerWrite divides a total by the number of writes.
 func (c WriteCost) PerWrite(total int64) float64 { return float64(total) / float64(c.Writes) }
 
-// MeasureBatchWrites submits count operations in batches, and returns their cost.
-func (n *Node) MeasureBatchWrites(count int, operation func(i int) []byte) (WriteCost, error) {
-	return n.MeasureCost(count, func() error { return n.SubmitAll(count, operation) })
+// MeasureBatchWrites submits writeCount operations in batches, and returns their cost.
+func (n *Node) MeasureBatchWrites(writeCount int, signedOperationAt func(i int) []byte) (WriteCost, error) {
+	return n.MeasureCost(writeCount, func() error { return n.SubmitAll(writeCount, signedOperationAt) })
 }
 
 // MeasureCost runs sendWrites, which makes writeCount writes. MeasureCost then waits for the resulting compactions, and returns

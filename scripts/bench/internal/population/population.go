@@ -132,7 +132,7 @@ func (p *Population) Passport(number int) *Passport {
 }
 
 // Create returns the operation that creates the passport with this number.
-func (p *Population) Create(number int) []byte { return p.Passport(number).Create() }
+func (p *Population) Create(passportNumber int) []byte { return p.Passport(passportNumber).Create() }
 
 func (p *Passport) sortDigests() {
 	slices.SortFunc(p.digests[:], func(a, b [43]byte) int { return bytes.Compare(a[:], b[:]) })

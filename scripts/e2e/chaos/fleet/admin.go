@@ -44,15 +44,15 @@ func (n *Node) AddMember(ctx context.Context, other *Node) error {
 }
 
 // Remove removes the given node from the cluster.
-func (n *Node) Remove(ctx context.Context, other *Node) error {
-	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: other.Name}, nil)
+func (n *Node) Remove(ctx context.Context, member *Node) error {
+	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: member.Name}, nil)
 }
 
 // TransferLeadership transfers leadership to the given node, or to any voter if that argument is nil.
-func (n *Node) TransferLeadership(ctx context.Context, to *Node) error {
+func (n *Node) TransferLeadership(ctx context.Context, newLeader *Node) error {
 	name := ""
-	if to != nil {
-		name = to.Name
+	if newLeader != nil {
+		name = newLeader.Name
 	}
 	return n.callAdmin(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: name}, nil)
 }

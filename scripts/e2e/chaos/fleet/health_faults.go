@@ -67,9 +67,9 @@ func (n *Node) BlockPeerPort() (undo func() error, _ error) {
 
 // RestartWithEditedFile edits one of the node's configuration files and restarts the node. The returned function restores the
 // file and restarts the node again.
-func (n *Node) RestartWithEditedFile(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
+func (n *Node) RestartWithEditedFile(file string, edit func(oldContent []byte) []byte) (undo func() error, _ error) {
 	path := n.fleet.site.Path(filepath.Join("d", n.Name, file))
-	old, err := os.ReadFile(path)
+	oldContent, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -77,18 +77,18 @@ func (n *Node) RestartWithEditedFile(file string, edit func(old []byte) []byte) 
 		n.Kill()
 		return errors.Join(os.WriteFile(path, content, 0o600), n.Start())
 	}
-	return func() error { return restart(old) }, restart(edit(old))
+	return func() error { return restart(oldContent) }, restart(edit(oldContent))
 }
 
 // Metric returns the value of a metric without labels.
-func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
+func (n *Node) Metric(ctx context.Context, metricName string) (float64, error) {
 	var text []byte
 	if err := n.callAdmin(ctx, "GET", wire.PathMetrics, nil, &text); err != nil {
 		return 0, err
 	}
-	value, found := probe.SumMetric(text, name+" ")
+	value, found := probe.SumMetric(text, metricName+" ")
 	if !found {
-		return 0, fmt.Errorf("%s has no metric %s", n.Name, name)
+		return 0, fmt.Errorf("%s has no metric %s", n.Name, metricName)
 	}
 	return value, nil
 }
