@@ -151,7 +151,7 @@ func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 		URLs     []string `json:"urls"`
 	}
 
-	// Pasted NormaliseJSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
+	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
 	// replaces a no-break space with a plain one, whereas the NormaliseJSON function changes nothing.
 	var e entry
 	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
