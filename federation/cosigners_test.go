@@ -30,7 +30,7 @@ func TestCosignerCanUseMLDSAKey(t *testing.T) {
 	var signer note.Signer
 	de.Cosigner, signer = mldsaCosigner("de.example/witness")
 	p.Countries.Auditors[0], _ = mldsaCosigner("auditor.example")
-	fx.must(p.Check(nil, fx.now))
+	fx.must(p.Validate(nil, fx.now))
 
 	// The witness of country de cosigns a checkpoint of country fr. The cosignature verifies only with that witness's key.
 	text := proof.Checkpoint{Origin: "fr.example/fr", Size: 1}.Text()
@@ -45,11 +45,11 @@ func TestCosignerCanUseMLDSAKey(t *testing.T) {
 
 	// Duplicate and malformed keys are refused.
 	ee.Cosigner = de.Cosigner
-	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "the cosigner of country de already")
+	fx.wantError(p.Validate(nil, fx.now), registry.Invalid, "the cosigner of country de already")
 
 	ee.Cosigner, _ = mldsaCosigner("ee.example/witness")
 	ee.Cosigner.Key += "\n"
-	fx.wantError(p.Check(nil, fx.now), registry.Invalid, "expected NAME+HASH+KEY")
+	fx.wantError(p.Validate(nil, fx.now), registry.Invalid, "expected NAME+HASH+KEY")
 }
 
 // ML-DSA keys are large. With 25 countries and 8 auditors, the trust file is just within its size limit. Long cosigner names push
@@ -74,7 +74,7 @@ func TestOversizedTrustFileIsRefused(t *testing.T) {
 			p.Countries.Auditors[i], _ = mldsaCosigner(fmt.Sprint("auditor", i, ".example", path))
 		}
 
-		if err := p.Check(nil, fx.now); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
+		if err := p.Validate(nil, fx.now); (err == nil) != (wantText == "") || !strings.Contains(fmt.Sprint(err), wantText) {
 			t.Errorf("names with paths of %d bytes: got error %v, want %q", len(path), err, wantText)
 		}
 	}

@@ -74,15 +74,15 @@ func TestInvalidProposalIsRejected(t *testing.T) {
 
 	for want, change := range cases {
 		p := productionProposal(fx, "fr", "de", "ee", "it")
-		fx.must(p.Check(nil, fx.now))
+		fx.must(p.Validate(nil, fx.now))
 		change(p, p.Countries.Find("de"), p.Countries.Find("fr"))
-		fx.wantError(p.Check(nil, fx.now), registry.Invalid, want)
+		fx.wantError(p.Validate(nil, fx.now), registry.Invalid, want)
 	}
 
 	// A country cannot be deleted from a published zone.
 	p := fx.propose()
 	p.Countries.Countries = nil
-	fx.wantError(p.Check(fx.published(), fx.now), registry.Invalid, "xz is missing")
+	fx.wantError(p.Validate(fx.published(), fx.now), registry.Invalid, "xz is missing")
 }
 
 // The quorum for country fr is two witnesses and the auditor. Neither fr itself nor the suspended country pl counts as a witness.
@@ -91,7 +91,7 @@ func TestQuorumExcludesOwnAndSuspendedWitnesses(t *testing.T) {
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr", "de", "ee", "it", "pl")
 	fx.must(p.SetCountryStatus("pl", fx.period(federation.Suspended)))
-	fx.must(p.Check(nil, fx.now))
+	fx.must(p.Validate(nil, fx.now))
 	trust := rogue.Must(proof.ParseTrust(p.Countries.TrustFile(p.Countries.Find("fr"))))
 
 	// Each case lists the cosigners that have signed, and whether they make a quorum.
@@ -130,7 +130,7 @@ func TestTamperingWithSignedProposalIsDetected(t *testing.T) {
 	for _, end := range valueEnds {
 		changed := bytes.Clone(text)
 		changed[end[0]]++
-		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, fx.now) == nil {
+		if q, err := board.ParseProposal(changed); err == nil && q.Validate(nil, fx.now) == nil {
 			stillSigned := q.MissingSignatures(nil) == nil
 			q.Signatures = nil
 			valid++

@@ -155,7 +155,7 @@ func (fx *fixture) publish(p *board.Proposal, members ...string) error {
 		p = rogue.Must(board.ParseProposal(rogue.Must(p.JSON())))
 		fx.must(p.Sign(fx.published(), fx.keys[name], fx.now))
 	}
-	return board.Publish(fx.dir, p, fx.keys["online"], fx.now)
+	return board.PublishProposal(fx.dir, p, fx.keys["online"], fx.now)
 }
 
 // setStatus publishes a new status for the registry's country.

@@ -65,7 +65,7 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 	body := bufio.NewReader(res.Body)
 	if err := checkResponse(res, body); err != nil {
 		if name == TimestampFile || errors.Is(err, errPage) { // this host does not serve the zone
-			outbound.ResetPoolAfterWrongServer(res)
+			outbound.MarkResponseFromWrongServer(res)
 		}
 		res.Body.Close()
 		return nil, err

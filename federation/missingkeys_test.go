@@ -87,7 +87,7 @@ func TestSuccessfulZoneRefreshIsNotRateLimited(t *testing.T) {
 		fx.now = fx.now.Add(time.Second)
 		fx.registry.Skew += time.Second
 		fx.rotateLog()
-		fx.node.SetHandler(fx.registry.Seal())
+		fx.node.SetHandler(fx.registry.SealAndSnapshot())
 		result, err := r.Find(t.Context(), string(fx.registry.Alice), resolver.Query{Fresh: true})
 		fx.wantAnswer(false, result, err)
 	}
@@ -97,7 +97,7 @@ func TestAlteredCheckpointIsUnverifiableDuringZoneOutage(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	fx.must(os.RemoveAll(string(fx.dir)))
-	view := fx.registry.Seal()
+	view := fx.registry.SealAndSnapshot()
 
 	// Overwrite the end of the checkpoint's signature.
 	view.Note = view.Text() + view.Note[len(view.Text()):len(view.Note)-8] + "AAAAAA=\n"
@@ -134,7 +134,7 @@ func TestResolverFetchesZoneFromNodeWhenHostLags(t *testing.T) {
 	fx.rotateLog()
 	fx.must(os.CopyFS(later, os.DirFS(string(fx.dir))))
 	restore()
-	view := fx.registry.Seal()
+	view := fx.registry.SealAndSnapshot()
 	files := http.StripPrefix(wire.PathZone, http.FileServer(http.Dir(later)))
 
 	fx.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -179,7 +179,7 @@ func TestLookupRefreshesZoneAfterWitnessKeyRotation(t *testing.T) {
 		p.Countries.Quorum.Witnesses = 1
 		fx.must(fx.publish(p, "anna", "ben"))
 
-		view := fx.registry.Seal()
+		view := fx.registry.SealAndSnapshot()
 		view.Note += rogue.Must(cosigner.Cosign(view.Note, view.Time))
 		fx.node.SetHandler(view)
 	}
@@ -207,7 +207,7 @@ func TestLookupRefreshesZoneAfterRegistryRestore(t *testing.T) {
 	restored.Origin += "/2"
 	restored.TimelineNumber = 2
 	fx.publishCountryChange(func(c *federation.Country) { c.Logs = []federation.Log{{Key: restored.VerifierKey()}} })
-	fx.node.SetHandler(restored.Seal())
+	fx.node.SetHandler(restored.SealAndSnapshot())
 
 	result, err := r.Resolve(t.Context(), string(restored.Alice))
 	fx.wantAnswer(false, result, err)

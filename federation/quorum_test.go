@@ -90,7 +90,7 @@ func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 	for name, c := range cases {
 		p := board.NewProposal(base, fx.now)
 		c.change(p)
-		fx.must(p.Check(base, fx.now))
+		fx.must(p.Validate(base, fx.now))
 		got := p.Warnings(base)
 		if !slices.EqualFunc(got, c.want, strings.Contains) {
 			t.Errorf("%s: got warnings %q, want %q", name, got, c.want)

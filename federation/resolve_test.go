@@ -31,7 +31,7 @@ func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*re
 	return func(later time.Duration) (*resolver.Result, error) {
 		fx.now = fx.now.Add(later)
 		fx.registry.Skew += later
-		fx.node.SetHandler(fx.registry.Seal())
+		fx.node.SetHandler(fx.registry.SealAndSnapshot())
 		return r.Resolve(fx.Context(), string(fx.registry.Alice))
 	}
 }
@@ -101,7 +101,7 @@ func TestResolverDetectsSplitZone(t *testing.T) {
 		"not the last one":        {JWS: fx.published().Version.Text()},
 		"expected its last entry": nil,
 	} {
-		b := fx.registry.Seal().ZoneBundle()
+		b := fx.registry.SealAndSnapshot().ZoneBundle()
 		b.Subject.Last = last
 		_, err := proof.Verify(b, rogue.Must(fx.follower.Registry(t.Context(), rogue.DefaultCountry)).Signers, nil, fx.now)
 		fx.wantError(err, registry.Unverifiable, want)
@@ -146,7 +146,7 @@ func TestLookupFailsUntilZoneWithNewKeyIsFetched(t *testing.T) {
 	fx.wantError(errorOf(resolve(0)), resolver.Unverifiable, "accredits with the key")
 
 	// If the node cannot serve the log entry with its zone version, the lookup fails as Unreachable.
-	view := fx.registry.Seal()
+	view := fx.registry.SealAndSnapshot()
 	uncached := fx.newResolver(fx.follower)
 	defer uncached.Close()
 
@@ -184,7 +184,7 @@ func TestResolverAcceptsKeyAddedToZoneDuringLookup(t *testing.T) {
 	// The follower refreshes, and so learns the registry's key, while the node handles the lookup. OnceValue keeps a hedged
 	// request from refreshing again.
 	refresh := sync.OnceValue(func() error { return fx.follower.Refresh(t.Context()) })
-	view := fx.registry.Seal()
+	view := fx.registry.SealAndSnapshot()
 	fx.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if err := refresh(); err != nil {
 			t.Errorf("refresh during the lookup: %v", err)
@@ -271,7 +271,7 @@ func TestCacheIsInvalidatedWhenZoneRemovesKey(t *testing.T) {
 	for name, c := range cases {
 		fx := newFixture(t)
 		r := fx.newResolver(fx.follower)
-		fx.node.SetHandler(fx.registry.Seal())
+		fx.node.SetHandler(fx.registry.SealAndSnapshot())
 		fx.must(errorOf(r.Resolve(t.Context(), string(fx.registry.Alice))))
 
 		fx.publishAndRefresh(c.edit)

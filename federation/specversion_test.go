@@ -82,7 +82,7 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 					return
 				}
 
-				fx.wantError(board.Publish(fx.dir, next, fx.keys["online"], fx.now), registry.Unverifiable, wantText)
+				fx.wantError(board.PublishProposal(fx.dir, next, fx.keys["online"], fx.now), registry.Unverifiable, wantText)
 				restarted := fx.newFollower(string(fx.follower.Dir()))
 				fx.must(restarted.Load())
 				if restarted.Zone().Roles != before {

@@ -41,7 +41,7 @@ func (n *Node) found(ctx context.Context) error {
 
 	reason := "there is no leader"
 	if n.current.Load() == nil {
-		reason = errtext.TextWithDetails(n.whyNoSession())
+		reason = errtext.TextWithPrivateDetails(n.whyNoSession())
 	}
 	return registry.Errorf(registry.Unavailable, "the registry is not founded yet, so repeat this command: %s", reason)
 }

@@ -13,7 +13,7 @@ import (
 
 // setValues sets each setting of c to a non-zero value.
 func setValues(c *Config) {
-	for i, f := range settingtag.Fields(c) {
+	for i, f := range settingtag.TaggedFields(c) {
 		switch {
 		case f.IsNumber():
 			f.Value.Set(reflect.ValueOf(i + 1).Convert(f.Value.Type()))

@@ -130,7 +130,7 @@ func (n *Node) operatorChecks(s *session, settingsErr error) readiness.CheckList
 	}
 	var witnesses []string
 	for _, name := range slices.Sorted(maps.Keys(n.cosigners(s.store.Log()))) {
-		if err := s.cluster.WitnessFailure(name); err != nil {
+		if err := s.cluster.LastWitnessError(name); err != nil {
 			witnesses = append(witnesses, "witness "+name+" does not cosign: "+errtext.TextForOperator(err))
 		}
 	}
@@ -152,7 +152,7 @@ func (n *Node) quorumWarning(s *session, trust *proof.Trust) string {
 
 	var missing errtext.ErrorList
 	for _, name := range silentWitnesses(cosigners) {
-		missing.Add(name, s.cluster.WitnessFailure(name))
+		missing.Add(name, s.cluster.LastWitnessError(name))
 	}
 	return "no quorum of witnesses has cosigned the published log: it lacks " + missing.String()
 }

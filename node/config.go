@@ -268,7 +268,7 @@ func (c Config) Validate() error {
 		}
 	}
 
-	if err := names.CheckText(c.Contact); err != nil {
+	if err := names.CheckVisibleText(c.Contact); err != nil {
 		return invalid("the setting 'contact' is %q: %v", c.Contact, err)
 	}
 	if err := c.validateNetworkLimits(); err != nil {
@@ -315,7 +315,7 @@ func (c Config) listener() httpservice.Config {
 
 // validateAddresses checks that the listen addresses have valid ports and do not conflict.
 func (c Config) validateAddresses() error {
-	return httpservice.CheckAddresses(
+	return httpservice.CheckListenAddresses(
 		httpservice.ListenAddress{Setting: "http", Value: c.HTTP},
 		httpservice.ListenAddress{Setting: "node-listen", Value: c.NodeListen},
 		httpservice.ListenAddress{Setting: "admin", Value: c.Admin})

@@ -46,7 +46,7 @@ func (c Config) validateWithhold() error {
 		if w.Reference == "" || len(w.Reference) > maxReference {
 			return invalid("the setting 'withhold' needs the order's reference for %s, in 1 to %d bytes", w.ID, maxReference)
 		}
-		if err := names.CheckText(w.Reference); err != nil {
+		if err := names.CheckVisibleText(w.Reference); err != nil {
 			return invalid("the setting 'withhold' has the reference %q: %v", w.Reference, err)
 		}
 	}

@@ -14,7 +14,7 @@ const startFree = 8 << 20
 // checkSpace returns an error if fewer than "min" bytes are free under dir. With so little space, opening the files could fail
 // halfway. The error's kind is Unavailable.
 func checkSpace(dir string, min uint64) error {
-	free, err := vfsutil.FreeSpace(dir)
+	free, err := vfsutil.FreeBytes(dir)
 	if err != nil {
 		return err
 	}

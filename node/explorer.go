@@ -60,7 +60,7 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 	}
 
 	if proved.Origin == published.Origin {
-		needed, err := store.Log().SizeNeededForBundle(id, proof.Query{})
+		needed, err := store.Log().PublishedSizeNeededForBundle(id, proof.Query{})
 		return err != nil || needed > uint64(proved.Size)
 	}
 

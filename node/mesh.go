@@ -211,7 +211,7 @@ func (l *meshLinks) Call(ctx context.Context, name, method string, request []byt
 	return post(ctx, client, name, method, request)
 }
 
-// post sends one call to the named node and returns the reply. The error wraps peerrpc.ErrNotSent if no connection
+// post sends one call to the named node and returns the reply. The error wraps peerrpc.ErrRequestNotSent if no connection
 // was established, so that the caller knows that a retry is safe.
 func post(ctx context.Context, client *http.Client, name, method string, request []byte) ([]byte, error) {
 	connected := false
@@ -226,7 +226,7 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 		err = outer.Err // drop the URL; the inner error already names the node
 	}
 	if err != nil && !connected {
-		return nil, fmt.Errorf("%w: %w", peerrpc.ErrNotSent, err)
+		return nil, fmt.Errorf("%w: %w", peerrpc.ErrRequestNotSent, err)
 	}
 	if err != nil {
 		return nil, err

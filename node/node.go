@@ -226,12 +226,12 @@ func (n *Node) Ready() <-chan struct{} { return n.ready }
 // the caller must call Close. Run and Close may block forever if the disk hangs, so server.Run ends the process after a timeout.
 func (n *Node) Broken() <-chan struct{} { return n.broken }
 
-// Alive is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded
+// CheckLiveness is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded
 // (see cluster.Cluster.CheckAlive), and waits for them until ctx is done.
 //
 // Without a session, the node counts as alive while it waits for other nodes, and for up to reopenTime while it
 // reopens its data. While it opens its data for the first time, Alive returns an error that says so.
-func (n *Node) Alive(ctx context.Context) error {
+func (n *Node) CheckLiveness(ctx context.Context) error {
 	if s := n.current.Load(); s != nil {
 		return s.cluster.CheckAlive(ctx)
 	}
@@ -292,7 +292,7 @@ func (n *Node) Run(parent context.Context) error {
 	start("http listener", func() error { return n.public.Serve(ctx, public) })
 	if n.admin != nil {
 		start("admin listener", func() error {
-			return httpservice.ServeUntil(ctx, n.adminServer(), n.admin, n.config.ShutdownGrace, n.log)
+			return httpservice.ServeUntilCancelled(ctx, n.adminServer(), n.admin, n.config.ShutdownGrace, n.log)
 		})
 	}
 

@@ -72,7 +72,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 		return fmt.Errorf("cannot open the state under %s: %w", data, err)
 	}
 	// Create the Raft log's directory first: checkData treats a state without that directory as having lost its Raft log.
-	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
+	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.ActiveStatePath()} {
 		if err := restrictDir(dir); err != nil {
 			return fmt.Errorf("cannot restrict access to the data directory: %w", err)
 		}
@@ -169,7 +169,7 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 	}
 	c.OnWait = func(what error) {
 		n.waiting.Store(&what)
-		log.Info("waiting to start", "for", errtext.TextWithDetails(what))
+		log.Info("waiting to start", "for", errtext.TextWithPrivateDetails(what))
 	}
 
 	if n.config.Dev {
@@ -382,7 +382,7 @@ func (n *Node) whyNoSession() error {
 	}
 	if n.mesh != nil {
 		if fault := n.mesh.Fault(); fault != nil {
-			why = errtext.AddPrivateDetails(fault, errtext.TextWithDetails(why))
+			why = errtext.AddPrivateDetails(fault, errtext.TextWithPrivateDetails(why))
 		}
 	}
 
@@ -399,7 +399,7 @@ func (n *Node) whyNoSession() error {
 // writeProblem writes err as a problem document, including its private details.
 func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
-	p.Detail = errtext.TextWithDetails(err)
+	p.Detail = errtext.TextWithPrivateDetails(err)
 
 	// Without a session, the DID request is not parsed, so it could be a resolution or a dereferencing. Include the error results
 	// of both.

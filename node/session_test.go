@@ -78,19 +78,19 @@ func TestRequestsWaitWhileNodeOpensItsData(t *testing.T) {
 func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
-	if n.Alive(t.Context()) == nil {
+	if n.CheckLiveness(t.Context()) == nil {
 		t.Error("alive before it has opened anything")
 	}
 
 	now := time.Now()
 	n.sessionEnded.Store(&now)
-	if err := n.Alive(t.Context()); err != nil {
+	if err := n.CheckLiveness(t.Context()); err != nil {
 		t.Errorf("Alive between two sessions: got %v, want nil", err)
 	}
 
 	before := now.Add(-2 * reopenTime)
 	n.sessionEnded.Store(&before)
-	if n.Alive(t.Context()) == nil {
+	if n.CheckLiveness(t.Context()) == nil {
 		t.Error("alive although it has been opening its data for far too long")
 	}
 }

@@ -67,10 +67,10 @@ func TestJoiningNodeRespondsToProbesAfterRestart(t *testing.T) {
 		}
 
 		want := "node n1 cannot be reached at " + c.Nodes[0].Address + ": connection refused"
-		if reason := errtext.TextWithDetails(n.whyNoSession()); !strings.Contains(reason, want) {
+		if reason := errtext.TextWithPrivateDetails(n.whyNoSession()); !strings.Contains(reason, want) {
 			t.Errorf("the operator's message is %q, want %q in it", reason, want)
 		}
-		if err := n.Alive(ctx); err != nil { // must pass, since a restart would not bring the other nodes back
+		if err := n.CheckLiveness(ctx); err != nil { // must pass, since a restart would not bring the other nodes back
 			t.Errorf("Alive while waiting: got %v, want nil", err)
 		}
 

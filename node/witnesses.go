@@ -52,7 +52,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 
 // witnessesOf implements cluster.Config.Witnesses. Clients that use the Config.Witnesses file require the file's quorum, and
 // clients that use the root zone require the zone's quorum. A node that has both a file and a zone therefore collects
-// cosignatures for both quorums. Only the file's quorum is mandatory (see logsigner.CosigningRound.Wait).
+// cosignatures for both quorums. Only the file's quorum is mandatory (see logsigner.CosigningRound.AwaitCosignatures).
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	inZone, toZone := n.zone.witnesses(country)
 	switch {
@@ -110,7 +110,7 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	if p := log.CurrentPublication(); p != nil {
 		c = p.Checkpoint
 	}
-	return logsigner.CosignedByWitness(trust, c)
+	return logsigner.CosignatureStatusByWitness(trust, c)
 }
 
 // silentWitnesses returns the names of the witnesses that have not cosigned, sorted.

@@ -15,7 +15,7 @@ import (
 // error either comes from signer, or has the kind Invalid or TooLarge.
 func (c Content) Sign(signer jws.Signer, disclosures ...Disclosure) (*Operation, error) {
 	if c.Act == Create && c.Record != nil && c.Record.Kind == Organisation {
-		if err := names.Check(c.Record.Name); err != nil {
+		if err := names.CheckNotDeceptive(c.Record.Name); err != nil {
 			return nil, invalid("record.name %q: %v", c.Record.Name, err)
 		}
 	}

@@ -77,7 +77,7 @@ func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cau
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As supports errors.As for this module's internal cause codes in e.Cause. It matches no other target type.
-func (e *Error) As(target any) bool { return cause.AsStoredCause(e.Cause, target) }
+func (e *Error) As(target any) bool { return cause.ImplementErrorsAs(e.Cause, target) }
 
 // KindOf returns the kind of err, and Internal for an error without one.
 func KindOf(err error) Kind {

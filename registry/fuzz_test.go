@@ -80,7 +80,7 @@ func FuzzPayload(f *testing.F) {
 
 		again, err := op.Content.Sign(k) // parsed content must be signable again, unchanged
 		newOrganisation := op.Content.Act == Create && op.Content.Record.Kind == Organisation
-		if newOrganisation && names.Check(op.Content.Record.Name) != nil {
+		if newOrganisation && names.CheckNotDeceptive(op.Content.Record.Name) != nil {
 			if err == nil { // unlike the parser, Sign checks names
 				t.Errorf("Sign accepted the name %q, want it refused", op.Content.Record.Name)
 			}

@@ -63,7 +63,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	// A Stamp (a kind of ETag) is valid only for results that come from the cache. This is a cache miss, so invalidate the Stamp.
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
-	silent, probing := t.ProbeIdleTime(reg.Signers, reg.Nodes)
+	silent, probing := t.SilenceDuringProbe(reg.Signers, reg.Nodes)
 	if cacheable && t.Breaker.IsCountryDown(reg.Signers) {
 		if fallback := c.staleFallback(c.store.forCountry(country, nil), id, reg); fallback != nil {
 			if !probing {
@@ -110,7 +110,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 func (q Query) limitWait(ctx context.Context, t *transport.CountryState, reg Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:
-		return t.WithIdleTimeout(ctx, q.Silence, reg.Nodes...)
+		return t.CancelWhenNodesSilent(ctx, q.Silence, reg.Nodes...)
 	case q.Batch != nil || q.forBatch:
 		return ctx, func() {}
 	}

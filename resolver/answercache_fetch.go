@@ -25,7 +25,7 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 
 	// Let the caller veto the request. This is skipped while the circuit breaker is open, since no request is sent
 	// then.
-	if q.Miss != nil && !c.fetcher.transportOf(country).Breaker.IsOpen() {
+	if q.Miss != nil && !c.fetcher.transportOf(country).Breaker.RejectsAllFetches() {
 		if err := q.Miss(country); err != nil {
 			return nil, err
 		}

@@ -118,7 +118,7 @@ func TestBatchMatchesSingleLookups(t *testing.T) {
 		}, "hides a change"},
 		"a fork": {func(f *fixture, backup *rogue.Registry) {
 			backup.AppendFillerLeaves(9)
-			f.node.SetHandler(backup.Seal())
+			f.node.SetHandler(backup.SealAndSnapshot())
 		}, "lie=true"},
 		"a replayed consent": {func(f *fixture, _ *rogue.Registry) {
 			f.ReplayFirstAcceptance()
@@ -284,7 +284,7 @@ func TestPrefetchedBundleDoesNotHideLaterChange(t *testing.T) {
 		"a fork": {func(f *fixture, fork *rogue.Registry) {
 			v := f.publish()
 			fork.AppendFillerLeaves(9)
-			f.node.SetHandler(fork.Seal())
+			f.node.SetHandler(fork.SealAndSnapshot())
 			f.wantError(f.Vault, Unverifiable, "")
 			f.node.SetHandler(v)
 		}, "lie=true"},

@@ -144,7 +144,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	// Read the facts before calling state.contradicts, so that the call sees every leaf that the facts cover.
 	facts := state.table.SummarizeChanges()
 	if pos.Log != end.Log || state.contradicts(pos) {
-		if pos.Content.UnixSeconds() > end.Content.UnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
+		if pos.Content.LastLeafUnixSeconds() > end.Content.LastLeafUnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
 			return notYetKnown
 		}
 		return lostTrack
@@ -161,7 +161,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 		return lostTrack
 	case last >= facts.From:
 		return inTable
-	case last > state.table.OldestKeptPosition():
+	case last > state.table.FirstLeafWorthReading():
 		w.want(last)
 		return notYetKnown
 	}
@@ -174,7 +174,7 @@ func (f *followed) contradicts(pos logPosition) bool {
 		return false
 	}
 	if pos.Size > f.position.Size { // a larger log cannot have an earlier time on the same branch
-		return pos.Content.UnixSeconds() < f.position.Content.UnixSeconds()
+		return pos.Content.LastLeafUnixSeconds() < f.position.Content.LastLeafUnixSeconds()
 	}
 
 	known, kept := f.table.Fingerprint(pos.Size)

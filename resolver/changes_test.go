@@ -157,7 +157,7 @@ func TestChangeFeedDoesNotAdvanceIfNodeOmitsLeaf(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		before, cursor := d.changes(Cursor{})
 		d.SetStrandAccepted(false)
-		v := d.Seal()
+		v := d.SealAndSnapshot()
 		isEntries := func(r *http.Request) bool { return strings.Contains(r.URL.Path, "/entries/") }
 		d.serve("node", routeIf(isEntries, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			const entry = 2 + merkle.LeafSize
@@ -241,7 +241,7 @@ func TestCursorFromRolledBackLogTriggersRecheck(t *testing.T) {
 				image.Skew += row.later
 				image.UpdateAlice()
 				image.AppendFillerLeaves(row.grown)
-				sealed := image.Seal()
+				sealed := image.SealAndSnapshot()
 				time.Sleep(onePoll)
 				_, cursor := d.changes(Cursor{})
 
@@ -310,7 +310,7 @@ func TestResolversAcceptEachOthersCursors(t *testing.T) {
 func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 	const stored = "AXh5o87GTwzo-mQAAAAAAAAADAAAAaL1AN66eHop8tg74kpCnwAAAAAAAAAVAAABovUA9z2bt2xR"
 	old := rogue.Must(ParseCursor(stored)).positions["xz"]
-	if signed := time.Date(2027, 1, 8, 11, 13, 30, 0, time.UTC); old.Size != 21 || old.Content.UnixSeconds() != signed.Unix() {
+	if signed := time.Date(2027, 1, 8, 11, 13, 30, 0, time.UTC); old.Size != 21 || old.Content.LastLeafUnixSeconds() != signed.Unix() {
 		t.Errorf("got %+v, want the size 21 at %s", old, signed)
 	}
 
@@ -388,7 +388,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		d.AppendFillerLeaves(3 * tileWidth)
-		v := d.Seal()
+		v := d.SealAndSnapshot()
 		isOldTile := func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/entries/001") }
 		refuse := func(w http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(w, registry.Unavailable) }
 		d.serve("node", routeIf(isOldTile, http.HandlerFunc(refuse), v))

@@ -45,7 +45,7 @@ func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 				other.TimelineNumber = c.epoch
 				other.Skew = time.Second
 				other.AppendFillerLeaves(c.grow)
-				f.node.SetHandler(other.Seal())
+				f.node.SetHandler(other.SealAndSnapshot())
 				e := f.wantError(f.Alice, Unverifiable, "the log "+f.Origin)
 
 				// An auditor can check the stored evidence.
@@ -70,8 +70,8 @@ func TestWrongTilesAreNotTreatedAsFork(t *testing.T) {
 		f.mustResolve(f.Vault)
 		other := rogue.New()
 		other.AppendFillerLeaves(10)
-		v := f.Seal()
-		wrong := other.Seal()
+		v := f.SealAndSnapshot()
+		wrong := other.SealAndSnapshot()
 		f.node.SetHandler(routeIf(isTileRequest, wrong, v))
 		f.wantError(f.Alice, Unverifiable, "do not fit")
 		f.node.SetHandler(v)
@@ -107,7 +107,7 @@ func TestProvedWithdrawalCannotBeRolledBack(t *testing.T) {
 		// The registry restores a backup and starts a new log. Even once that log is trusted, the strand stays withheld.
 		backup.Origin = f.Origin + "/2"
 		backup.TimelineNumber = 2
-		f.node.SetHandler(backup.Seal())
+		f.node.SetHandler(backup.SealAndSnapshot())
 		f.wantError(f.Vault, Unreachable, "new trust file")
 		f.trustFile += "log " + backup.VerifierKey() + "\n"
 		f.restart()
@@ -132,7 +132,7 @@ func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 		f.mustResolve(f.Alice)
 		other.LogKey = testkit.Key()
 		other.AppendFillerLeaves(5)
-		f.node.SetHandler(other.Seal())
+		f.node.SetHandler(other.SealAndSnapshot())
 		f.trustFile = "log " + other.VerifierKey() + "\nquorum none"
 		f.restart()
 		f.wantError(f.Alice, Unverifiable, "has forked")
@@ -142,7 +142,7 @@ func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 // A node that serves an older state of the same history is only behind, and is not accused of cheating.
 func TestLaggingNodeIsNotAccusedOfCheating(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
-		older := f.Seal()
+		older := f.SealAndSnapshot()
 		f.UpdateAlice()
 		newer := f.publish()
 		f.mustResolve(f.Alice)
@@ -174,14 +174,14 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 	// The first witness is down. If the second witness returns another log's checkpoint, that checkpoint is no evidence against
 	// this log. If the second witness claims to have no checkpoint, the check does not pass.
 	one.RejectAllRequests(registry.Unavailable)
-	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().Seal().Note))
+	two.SetHandler(respondWith(wire.TypeCheckpoint, rogue.New().SealAndSnapshot().Note))
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 	two.RejectAllRequests(registry.NotFound)
 	f.wantError(f.Alice, Unreachable, "no witness has one")
 
 	// One consistent checkpoint is enough, and only the first lookup needs it.
 	public := f.Fork()
-	one.SetHandler(respondWith(wire.TypeCheckpoint, f.Seal().Note))
+	one.SetHandler(respondWith(wire.TypeCheckpoint, f.SealAndSnapshot().Note))
 	f.AppendFillerLeaves(5)
 	f.publish()
 	f.mustResolve(f.Alice)
@@ -191,14 +191,14 @@ func TestFirstCheckpointIsComparedWithWitnesses(t *testing.T) {
 
 	// The witness has seen a different branch from the one that the node serves.
 	public.SetStrandAccepted(false)
-	one.SetHandler(respondWith(wire.TypeCheckpoint, public.Seal().Note))
+	one.SetHandler(respondWith(wire.TypeCheckpoint, public.SealAndSnapshot().Note))
 	f.restart()
 	if e := f.wantError(f.Alice, Unverifiable, "has forked"); e.Lie == nil {
 		t.Error("fork against the witness's checkpoint: got no evidence, want some")
 	}
 
 	public.AppendFillerLeaves(100)
-	one.SetHandler(respondWith(wire.TypeCheckpoint, public.Seal().Note))
+	one.SetHandler(respondWith(wire.TypeCheckpoint, public.SealAndSnapshot().Note))
 	f.restart()
 	f.wantError(f.Alice, Unverifiable, "witness one has a checkpoint")
 }
@@ -211,7 +211,7 @@ func TestFirstLookupFailsIfNoWitnessIsReachable(t *testing.T) {
 	_, down := f.addWitness("two")
 	f.trustFile = strings.Replace(f.trustFile, "quorum none", "group either any one two\nquorum either", 1)
 	f.restart()
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	v.Note += rogue.Must(one.Cosign(v.Note, v.Time))
 	f.node.SetHandler(v)
 	down.Close()

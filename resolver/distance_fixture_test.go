@@ -83,7 +83,7 @@ func (d *distant) serve(host string, h http.Handler) {
 
 // publish makes the node serve the registry's current state, and returns that view.
 func (d *distant) publish() rogue.Snapshot {
-	v := d.Seal()
+	v := d.SealAndSnapshot()
 	d.serve("node", withConsistencyProof(v))
 	return v
 }

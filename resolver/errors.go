@@ -80,7 +80,7 @@ func (e *Error) Unwrap() error { return e.Kind }
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As reach the error's cause, for use within this module. It matches no other target.
-func (e *Error) As(target any) bool { return cause.AsStoredCause(e.cause, target) }
+func (e *Error) As(target any) bool { return cause.ImplementErrorsAs(e.cause, target) }
 
 // refusals maps each Kind to the registry.Kind that a server reports for it.
 var refusals = map[Kind]registry.Kind{

@@ -15,7 +15,7 @@ import (
 func exampleRegistry() (trustFile []byte, registry *rogue.Registry, node *rogue.Node) {
 	registry = rogue.New()
 	node = rogue.NewNode()
-	node.SetHandler(registry.Seal())
+	node.SetHandler(registry.SealAndSnapshot())
 	return fmt.Appendf(nil, "log %s %s\nquorum none\n", registry.VerifierKey(), node.URL), registry, node
 }
 
@@ -52,7 +52,7 @@ func ExampleKind() {
 	trustFile, registry, node := exampleRegistry()
 	defer node.Close()
 	registry.DeactivateAlice()
-	node.SetHandler(registry.Seal())
+	node.SetHandler(registry.SealAndSnapshot())
 
 	trust, _ := resolver.Pinned(trustFile)
 	switch _, err := resolver.New(trust, resolver.Options{}).Resolve(context.Background(), string(registry.Alice)); {
@@ -80,7 +80,7 @@ func ExampleDir() {
 
 	trust, _ := resolver.Pinned(trustFile)
 	for _, history := range []*rogue.Registry{registry, fork} {
-		node.SetHandler(history.Seal())
+		node.SetHandler(history.SealAndSnapshot())
 		r := resolver.New(trust, resolver.Options{Cache: resolver.Dir(dir), Refresh: -1})
 		_, err := r.Resolve(context.Background(), string(registry.Alice))
 		if e, ok := errors.AsType[*resolver.Error](err); ok && e.Lie != nil {

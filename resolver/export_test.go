@@ -17,14 +17,14 @@ func InitZstdCoders() {
 
 // LeakedResources describes the fetches, shared steps and concurrency slots that are still in use.
 func (r *Resolver) LeakedResources() (all []string) {
-	if n := r.answers.flights.Len() + r.answers.fresh.Len(); n > 0 {
+	if n := r.answers.flights.RunningCount() + r.answers.fresh.Len(); n > 0 {
 		all = append(all, fmt.Sprint(n, " fetches"))
 	}
 	for country, state := range r.fetcher.countries.all() {
 		if !state.transport.Limits.IsIdle() {
 			all = append(all, "slots of "+string(country))
 		}
-		if state.proved.steps.Len() > 0 && r.fetcher.followers.of(country) == nil {
+		if state.proved.steps.RunningCount() > 0 && r.fetcher.followers.of(country) == nil {
 			all = append(all, "shared steps of "+string(country))
 		}
 	}

@@ -53,7 +53,7 @@ func withServerOptions(t *testing.T, test func(f *fixture, node *http.Handler, r
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{T: t, Registry: rogue.New()}
 		other := rogue.New()
-		node := http.Handler(f.Seal())
+		node := http.Handler(f.SealAndSnapshot())
 		requests := new(atomic.Int64)
 		other.Origin = "other.example/xa"
 		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", f.VerifierKey(), other.VerifierKey())))
@@ -124,7 +124,7 @@ func TestSharedFetchNeverReturnsOlderRecord(t *testing.T) {
 		synctest.Wait()
 
 		f.UpdateAlice()
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		shown := rogue.Must(f.resolver.Find(f.Context(), string(f.Alice), Query{Fresh: true})).Seq
 
 		// The newer answer expires, so the next caller joins the first fetch.
@@ -196,7 +196,7 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 		time.Sleep(time.Minute)
 		f.wantError(f.Alice, Unreachable, "")
 		time.Sleep(transport.MaxBackoff)
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		if f.mustResolve(f.Alice).Proof.Stale {
 			f.Error("after the outage: got a stale answer, want a fresh one")
 		}
@@ -217,7 +217,7 @@ func TestBackoffIsCappedAt30Seconds(t *testing.T) {
 			f.Errorf("%d requests in ten minutes, want a backoff", n)
 		}
 
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		time.Sleep(30 * time.Second)
 		f.wantEndpoint(endpoint)
 	})
@@ -241,7 +241,7 @@ func (c watchedCache) Update(s Shelf, k Key, change func([]byte) []byte) error {
 // must not reject that second lookup.
 func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, _ *atomic.Int64) {
-		isOpen := func() bool { return f.resolver.answers.fetcher.transportOf("xz").Breaker.IsOpen() }
+		isOpen := func() bool { return f.resolver.answers.fetcher.transportOf("xz").Breaker.RejectsAllFetches() }
 		var openAtWrites []bool
 		options := f.resolver.options
 		options.Cache = watchedCache{NewMemory(10), func() { openAtWrites = append(openAtWrites, isOpen()) }}
@@ -256,7 +256,7 @@ func TestBreakerClosesBeforeAnswerIsCached(t *testing.T) {
 			f.Fatal("in the outage: got a closed breaker, want an open one")
 		}
 
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		time.Sleep(transport.MinBackoff)
 		f.mustResolve(f.Vault)
 		if want := []bool{false}; !slices.Equal(openAtWrites, want) {
@@ -270,7 +270,7 @@ func TestInvalidResponseDoesNotDelayOtherRecords(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		if e := f.wantError(f.Alice, Unverifiable, ""); requests.Load() != 1 || e.RetryAfter != transport.MinBackoff {
 			f.Errorf("repeated lookup: got %d requests, RetryAfter %s; want 1, %s", requests.Load(), e.RetryAfter, transport.MinBackoff)
 		}
@@ -320,7 +320,7 @@ func TestProofAppliesOnlyToItsOwnCountry(t *testing.T) {
 
 		// The node of xz responds with a proof from xa's log.
 		f.Origin = "other.example/xa"
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		f.wantError(unknownID("xz", 1), Unverifiable, "not a log of country xz")
 	})
 }

@@ -65,7 +65,7 @@ func (f *fixture) restart(first ...string) {
 
 // publish makes the node serve the registry's current state, and returns that view.
 func (f *fixture) publish() rogue.Snapshot {
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.node.SetHandler(v)
 	return v
 }

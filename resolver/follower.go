@@ -185,7 +185,7 @@ func (w *follower) publish(state *followed) {
 }
 
 func (w *follower) add(table *follow.LastChangeTable, leaves follow.VerifiedRange) {
-	table.Add(leaves)
+	table.AddRange(leaves)
 	for _, subject := range leaves.ErasedSubjects() {
 		w.erased(subject)
 	}
@@ -211,7 +211,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 	wanted := w.wanted.Load()
 	to := state.table.SummarizeChanges().From
 	step := w.backfillStep
-	from := max(wanted, to-int64(step), state.table.OldestKeptPosition())
+	from := max(wanted, to-int64(step), state.table.FirstLeafWorthReading())
 	if wanted == 0 || from >= to {
 		w.wanted.CompareAndSwap(wanted, 0)
 		return nil

@@ -159,7 +159,7 @@ func TestTamperedLogDoesNotExtendCacheTTL(t *testing.T) {
 			whileFollowing(t, func(d *distant) {
 				verified := d.skip(0)
 				d.SetStrandAccepted(false)
-				v := d.Seal()
+				v := d.SealAndSnapshot()
 				d.serve("node", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					switch honest := httptest.NewRecorder(); {
 					case asksFor(d.Alice)(r):
@@ -192,7 +192,7 @@ func TestCheckpointWithoutQuorumDoesNotExtendCacheTTL(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		auditor := rogue.Must(witness.NewCosigner("auditor.example", testkit.Key()))
 		d.trustFile = "witness auditor " + auditor.Key() + "\nlog " + d.VerifierKey() + "\nquorum auditor\n"
-		cosigned := d.Seal()
+		cosigned := d.SealAndSnapshot()
 		cosigned.Note += rogue.Must(auditor.Cosign(cosigned.Note, cosigned.Time))
 		d.serve("node", cosigned)
 		d.restart()
@@ -257,7 +257,7 @@ func TestFollowerCatchesUpInSteps(t *testing.T) {
 func TestReportedLagGrowsWhileNodeServesOldCheckpoint(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		frozen := d.skip(0)
-		d.serve("node", routeIf(asksFor(d.Vault), withConsistencyProof(d.Seal()), frozen))
+		d.serve("node", routeIf(asksFor(d.Vault), withConsistencyProof(d.SealAndSnapshot()), frozen))
 		d.mustResolve(d.Vault)
 
 		time.Sleep(10 * time.Second)

@@ -74,7 +74,7 @@ func TestForgettingRecordClearsCachedErrors(t *testing.T) {
 		// without any proof.
 		*node = respondWith(wire.TypeJSON, `{"v":1}`)
 		f.wantError(f.Alice, Unverifiable, "")
-		*node = f.Seal()
+		*node = f.SealAndSnapshot()
 		f.wantError(f.Alice, Unverifiable, "")
 		f.forget(f.Alice)
 		f.wantEndpoint(endpoint)
@@ -109,7 +109,7 @@ func TestFetchResultIsDiscardedIfRecordWasForgotten(t *testing.T) {
 
 				// The record changes while the fetch is blocked.
 				f.UpdateAlice()
-				*node = f.Seal()
+				*node = f.SealAndSnapshot()
 				f.forget(f.Alice)
 				if c.overlaps {
 					f.mustResolve(f.Alice)

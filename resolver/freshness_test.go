@@ -52,7 +52,7 @@ func TestInactiveOrganisationIsNotServedBeyondMaxAge(t *testing.T) {
 	} {
 		t.Run(string(status), func(t *testing.T) {
 			f := newStaleFixture(t)
-			f.Accredit(f.Vault, status, 1)
+			f.SetOrgStatus(f.Vault, status, 1)
 			f.publish()
 			f.mustResolve(f.Vault)
 
@@ -76,7 +76,7 @@ func TestCachedAnswerIsNotServedAfterTwoRestores(t *testing.T) {
 	f.wantInOutage(f.Alice, "fresh")
 
 	for i, restored := range []*rogue.Registry{first, second} {
-		f.node.SetHandler(restored.Seal())
+		f.node.SetHandler(restored.SealAndSnapshot())
 		f.wantFreshError(unknownID(rogue.DefaultCountry, i), Absent, "") // makes the resolver see the new log
 		f.wantInOutage(f.Alice, []string{"stale", "not at all"}[i])
 	}
@@ -119,7 +119,7 @@ func TestRecordOnlyQuerySkipsForeignProviders(t *testing.T) {
 	f := newFixture(t, nil)
 	abroad := rogue.NewForCountry("xa")
 	abroadNode := newNode(t)
-	abroadNode.SetHandler(abroad.Seal())
+	abroadNode.SetHandler(abroad.SealAndSnapshot())
 	passport := f.AddCustomer(abroad)
 	f.publish()
 

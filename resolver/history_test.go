@@ -42,7 +42,7 @@ func (f *fixture) remembers(id registry.ID) bool {
 
 // publishEdited publishes the registry's state, and passes each bundle about Alice through the "edit" function.
 func (f *fixture) publishEdited(edit func(*proof.Bundle)) {
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	isAboutAlice := func(r *http.Request) bool { return strings.Contains(r.URL.Path, string(f.Alice)) }
 	f.node.SetHandler(routeIf(isAboutAlice, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		honest := httptest.NewRecorder()

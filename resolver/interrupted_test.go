@@ -58,7 +58,7 @@ func TestCachedAnswerSurvivesCrashAfterAnyWrite(t *testing.T) {
 	// Prepare a view of the registry that hides these changes.
 	f.CopyMapFrom(backup)
 	f.advance(DefaultRefresh)
-	hiding := f.Seal()
+	hiding := f.SealAndSnapshot()
 	seen := uint64(0)
 
 	// Restart from each prefix of the writes, during an outage.
@@ -107,7 +107,7 @@ func TestAnyKindOfLookupRefreshesCachedAnswer(t *testing.T) {
 	wantCached("a bundle", 1)
 
 	f.UpdateAlice()
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	asksForVersion := func(r *http.Request) bool { return r.URL.Query().Has(wire.ParamVersion) }
 	f.node.SetHandler(routeIf(asksForVersion, http.NotFoundHandler(), v))
 	f.wantQueryError(Query{Version: f.Alice.Create()}, f.Alice, Unreachable, "")
@@ -137,7 +137,7 @@ func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 	f.advance(DefaultRefresh)
 	f.UpdateAlice()
 	f.restart() // so that the provider is fetched again
-	await, release := f.holdRequest(f.Vault, f.Seal(), http.NotFoundHandler())
+	await, release := f.holdRequest(f.Vault, f.SealAndSnapshot(), http.NotFoundHandler())
 	var slow sync.WaitGroup
 	defer slow.Wait()
 	defer release()
@@ -150,7 +150,7 @@ func TestCachedAnswerStaysAvailableDuringFetch(t *testing.T) {
 func TestAnswerIsStaleIfLaggingNodeLacksTiles(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
-	older := f.Seal()
+	older := f.SealAndSnapshot()
 	f.UpdateAlice()
 	f.publish()
 	f.mustResolve(f.Alice)

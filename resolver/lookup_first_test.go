@@ -59,8 +59,8 @@ func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 		"it stays behind":                       {behind, behind, 3, 5},
 	} {
 		withAndWithoutZone(t, name, func(d *distant) {
-			views := []rogue.Snapshot{d.Seal(), d.Seal(), d.Seal()}
-			d.serve("node", changing(views[same], withConsistencyProof(d.Seal())))
+			views := []rogue.Snapshot{d.SealAndSnapshot(), d.SealAndSnapshot(), d.SealAndSnapshot()}
+			d.serve("node", changing(views[same], withConsistencyProof(d.SealAndSnapshot())))
 			d.witnessed(changing(witnessOf(views[c.first]), witnessOf(views[c.then])))
 
 			requests := c.requests
@@ -76,9 +76,9 @@ func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 func TestEachWitnessIsQueriedOnceAtStartup(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		lookups := d.lookups(10)
-		first := d.Seal()
-		second := d.Seal()
-		third := d.Seal()
+		first := d.SealAndSnapshot()
+		second := d.SealAndSnapshot()
+		third := d.SealAndSnapshot()
 		d.serve("node", routeIf(isTileRequest, third, first))
 		d.witnessed(witnessOf(first), witnessOf(second), witnessOf(third), witnessOf(first), witnessOf(second), witnessOf(third))
 
@@ -93,7 +93,7 @@ func TestEachWitnessIsQueriedOnceAtStartup(t *testing.T) {
 
 func TestFirstLookupWaitsOnlyOnceForUnresponsiveWitness(t *testing.T) {
 	atDistance(t, func(d *distant) {
-		d.witnessed(nil, changing(witnessOf(d.Seal()), witnessOf(d.publish())))
+		d.witnessed(nil, changing(witnessOf(d.SealAndSnapshot()), witnessOf(d.publish())))
 		const grace = time.Second
 		if got, want := d.measure(func() { d.wantEndpoint(endpoint) }).took, grace+2*roundTrip; got != want {
 			d.Errorf("the lookup took %s, want %s", got, want)
@@ -113,7 +113,7 @@ func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 func TestEarlierConfirmationIsUsedIfWitnessFails(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
-		d.witnessed(changing(witnessOf(d.Seal()), down), changing(witnessOf(d.publish()), down))
+		d.witnessed(changing(witnessOf(d.SealAndSnapshot()), down), changing(witnessOf(d.publish()), down))
 		d.wantEndpoint(endpoint)
 	})
 }
@@ -159,7 +159,7 @@ func TestFirstLookupRejectsForkedOrStaleLog(t *testing.T) {
 		}, Unreachable, "no witness has one"},
 		"a view that cannot prove the witness's checkpoint": {func(d *distant) []http.Handler {
 			d.UpdateAlice()
-			return []http.Handler{witnessOf(d.Seal())}
+			return []http.Handler{witnessOf(d.SealAndSnapshot())}
 		}, Unverifiable, "witness0 has a checkpoint"},
 		"an old view, which the witness has too": {func(d *distant) []http.Handler {
 			old := d.publish()
@@ -180,7 +180,7 @@ func TestProviderIsNotCachedUntilRootZoneIsVerified(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		newer := registry.RoleVersion{Version: 2, SHA256: strings.Repeat("a", 64)}
 		d.AppendZoneVersion(registry.ZoneVersion{Root: newer, Targets: newer})
-		v := d.Seal()
+		v := d.SealAndSnapshot()
 		d.serve("node", routeIf(asksFor(d.Alice), v, routeIf(asksFor(d.Vault), v, slowly(100*time.Millisecond, v))))
 		d.zone = &Zone{Behind: func() {}}
 		d.zone.IsNewest = func(context.Context, string, string, registry.ZoneVersion) bool { return false }
@@ -196,12 +196,12 @@ func TestProviderIsNotCachedUntilRootZoneIsVerified(t *testing.T) {
 // showFork makes the node serve a fork. It returns two snapshots: the log just before the fork, and the public branch. The public
 // branch is longer than the node's branch by "more" leaves.
 func (d *distant) showFork(more int) (common, public rogue.Snapshot) {
-	common = d.Seal()
+	common = d.SealAndSnapshot()
 	other := d.Fork()
 	other.AppendFillerLeaves(3 + more)
 	d.AppendFillerLeaves(3)
 	d.publish()
-	return common, other.Seal()
+	return common, other.SealAndSnapshot()
 }
 
 func refusing(kind registry.Kind) http.HandlerFunc {

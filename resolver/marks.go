@@ -124,7 +124,7 @@ func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repai
 // saveMark stores the repair.Mark of a proved record. The parameter "changed" is true if the record's stored count is about to
 // change too.
 func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
-	if !rollback.NeedsMark(record) {
+	if !rollback.MustStoreMark(record) {
 		return nil
 	}
 
@@ -160,7 +160,7 @@ func (s countryStore) raiseMark(key Key, mark repair.Mark) error {
 
 func parseMark(raw []byte) (repair.Mark, error) {
 	mark, err := repair.ParseMark(raw)
-	if errors.Is(err, repair.ErrDamaged) {
+	if errors.Is(err, repair.ErrDamagedMark) {
 		err = errDamaged
 	}
 	return mark, err

@@ -28,7 +28,7 @@ func newAuditedFixture(t *testing.T) (f *fixture, cosigned func() rogue.Snapshot
 	f.restart()
 
 	cosigned = func() rogue.Snapshot {
-		v := f.Seal()
+		v := f.SealAndSnapshot()
 		v.Note += rogue.Must(auditor.Cosign(v.Note, v.Time))
 		return v
 	}
@@ -73,13 +73,13 @@ func TestStaleAnswerIsServedDuringEachKindOfOutage(t *testing.T) {
 		"a gateway's problem": {servePage(http.StatusUnauthorized, wire.TypeProblem, `{"type":"about:blank","status":401}`), Unreachable},
 		"an empty answer":     {servePage(http.StatusOK, wire.TypeJSON, ""), Unreachable},
 		"a page in place of a tile": {func(f *fixture) {
-			v := f.Seal()
+			v := f.SealAndSnapshot()
 			f.node.SetHandler(routeIf(isBundleRequest, v, respondWith("text/html", strings.Repeat("<p>", 9000))))
 		}, Unreachable},
 		"a redirect":           {func(f *fixture) { f.node.SetHandler(http.RedirectHandler("/login", http.StatusFound)) }, Unreachable},
 		"https to a plain one": {func(f *fixture) { f.replaceNode(strings.Replace(f.node.URL, "http", "https", 1)) }, Unreachable},
 		"a bad certificate": {func(f *fixture) {
-			s := httptest.NewUnstartedServer(f.Seal())
+			s := httptest.NewUnstartedServer(f.SealAndSnapshot())
 			s.Config.ErrorLog = log.New(io.Discard, "", 0)
 			s.StartTLS()
 			f.Cleanup(s.Close)
@@ -89,7 +89,7 @@ func TestStaleAnswerIsServedDuringEachKindOfOutage(t *testing.T) {
 			restored := f.Fork()
 			restored.Origin = f.Origin + "/2"
 			restored.TimelineNumber = 2
-			f.node.SetHandler(restored.Seal())
+			f.node.SetHandler(restored.SealAndSnapshot())
 		}, Unreachable},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,8 +125,8 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 	// The map's keys are the expected error texts.
 	for want, misbehave := range map[string]func(*fixture, *rogue.Registry){
 		"rewritten": func(f *fixture, _ *rogue.Registry) {
-			v := f.Seal()
-			b := v.Bundle(f.Alice, proof.Query{})
+			v := f.SealAndSnapshot()
+			b := v.RecordBundle(f.Alice, proof.Query{})
 			b.Record.Entries[0].Salt[0]++
 			f.node.SetHandler(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(b.JSON())), v))
 		},
@@ -137,7 +137,7 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 		"has forked": func(f *fixture, earlier *rogue.Registry) {
 			earlier.Skew = f.Skew
 			earlier.AppendFillerLeaves(20)
-			f.node.SetHandler(earlier.Seal())
+			f.node.SetHandler(earlier.SealAndSnapshot())
 		},
 	} {
 		t.Run(want, func(t *testing.T) {

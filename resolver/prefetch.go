@@ -140,7 +140,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	}
 	if stall.IsStallError(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
 		// Switch to the next node, so that the lookup's own request does not stall at the same node.
-		r.fetcher.transportOf(country).SkipNode(reg.Nodes, slices.Index(reg.Nodes, g.node))
+		r.fetcher.transportOf(country).PreferNodeAfter(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
 	if !g.isDone() {
 		return prefetched{}
@@ -237,14 +237,14 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 		return false
 	}
 	t := r.fetcher.transportOf(q.country)
-	if q.pause.has(now) || !t.Breaker.IsClosed() || !r.makeRoom(at) {
+	if q.pause.has(now) || !t.Breaker.AdmitsAllFetches() || !r.makeRoom(at) {
 		return false
 	}
 
 	g := &group{from: from, to: from + size, node: reg.Nodes[t.PreferredNodeIndex(reg.Nodes)], signers: reg.Signers,
 		linearizable: reg.linearizable, pace: q.pace, fetched: now, done: make(chan struct{})}
 	var stopWaiting func()
-	g.waiting, stopWaiting = t.WithIdleTimeout(r.life, r.idleTimeout(reg), g.node)
+	g.waiting, stopWaiting = t.CancelWhenNodesSilent(r.life, r.idleTimeout(reg), g.node)
 	q.groups = append(q.groups, g)
 	q.credit -= size
 	r.queues[q] = true

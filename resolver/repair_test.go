@@ -62,7 +62,7 @@ func (d *repairFixture) signUnchanged(key jws.PrivateKey) {
 // setStatus changes the organisation's accreditation, as the registry's operator.
 func (d *repairFixture) setStatus(s registry.OrgStatus) {
 	d.advance(2 * time.Second)
-	d.Accredit(d.id, s, d.epoch)
+	d.SetOrgStatus(d.id, s, d.epoch)
 }
 
 // steal simulates a thief who uses the phone's key to remove the other two keys.
@@ -350,7 +350,7 @@ func TestOldEpochIsRejectedAfterRegistryRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()
-		d.Accredit(d.id, registry.OrgActive, 2)
+		d.SetOrgStatus(d.id, registry.OrgActive, 2)
 		d.expect(wantAccepted)
 		d.restore(backup)
 

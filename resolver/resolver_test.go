@@ -127,7 +127,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		f.wantEndpoint(endpoint)
 		f.SetVaultEndpoint("https://new.example/")
-		v := f.Seal()
+		v := f.SealAndSnapshot()
 		queries := make(chan string, 10)
 
 		f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -169,7 +169,7 @@ func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 	// altered makes the node serve a changed bundle of Alice, with this media type.
 	altered := func(typ string, alter func(*fixture, *proof.Bundle)) func(*fixture) {
 		return func(f *fixture) {
-			b := f.Seal().Bundle(f.Alice, proof.Query{})
+			b := f.SealAndSnapshot().RecordBundle(f.Alice, proof.Query{})
 			alter(f, b)
 			f.node.SetHandler(respondWith(typ, string(b.JSON())))
 		}
@@ -193,14 +193,14 @@ func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 		"wrong type":   {attack: altered("text/html", func(*fixture, *proof.Bundle) {}), kind: Unreachable, text: "text/html"},
 		"a bundle for another subject": {
 			attack: altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
-				*b = *f.Seal().Bundle(f.Vault, proof.Query{})
+				*b = *f.SealAndSnapshot().RecordBundle(f.Vault, proof.Query{})
 			}),
 			kind: Unverifiable,
 			text: "something else",
 		},
 		"the absence of another subject": {
 			attack: altered(wire.TypeJSON, func(f *fixture, b *proof.Bundle) {
-				*b = *f.Seal().Bundle(rogue.New().Alice, proof.Query{})
+				*b = *f.SealAndSnapshot().RecordBundle(rogue.New().Alice, proof.Query{})
 				b.Record.ID = f.Alice
 			}),
 			kind: Unverifiable,
@@ -237,7 +237,7 @@ func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 		},
 		"too many requests": {attack: func(f *fixture) { f.node.RejectAllRequests(registry.Quota) }, kind: Unreachable, text: ""},
 		"another key": {
-			attack: func(f *fixture) { f.node.SetHandler(rogue.New().Seal()) },
+			attack: func(f *fixture) { f.node.SetHandler(rogue.New().SealAndSnapshot()) },
 			kind:   Unverifiable,
 			text:   "a key of the trust file",
 		},
@@ -258,7 +258,7 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 	withServerOptions(t, func(f *fixture, honest *http.Handler, _ *atomic.Int64) {
 		const liar = "http://liar"
 		nodes := map[string]http.Handler{
-			"liar":   rogue.New().Seal(),
+			"liar":   rogue.New().SealAndSnapshot(),
 			"honest": *honest,
 			"down":   http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(out, registry.Unavailable) }),
 		}
@@ -289,7 +289,7 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 	f.trustFile = strings.Replace(f.trustFile, "quorum none",
 		"group witnesses 2 one two\ngroup both all witnesses auditor\nquorum both", 1)
 	f.restart()
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	by := func(c *witness.Cosigner, later time.Duration) string {
 		return rogue.Must(c.Cosign(v.Note, v.Time.Add(later)))
 	}
@@ -344,8 +344,8 @@ func TestBundleIsVerifiableOnItsOwn(t *testing.T) {
 	}
 
 	// The node omits the entries that the resolver has cached, so a third party could not verify its bundle.
-	v := f.Seal()
-	partial := v.Bundle(f.Vault, proof.Query{From: 3, PolicyFrom: 1})
+	v := f.SealAndSnapshot()
+	partial := v.RecordBundle(f.Vault, proof.Query{From: 3, PolicyFrom: 1})
 	f.node.SetHandler(routeIf(isBundleRequest, respondWith(wire.TypeJSON, string(partial.JSON())), v))
 	if _, err := f.resolver.Bundle(t.Context(), string(f.Vault), Query{}); !errors.Is(err, Unverifiable) {
 		t.Errorf("partial bundle: got %v, want %v", err, Unverifiable)

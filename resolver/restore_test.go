@@ -156,7 +156,7 @@ func (f *fixture) proveRemoval() {
 		p.Accreditation = keys
 		p.Iat = time.Now().Unix()
 		history.Entries = append(history.Entries,
-			proof.Entry{Time: registry.MillisOf(f.Seal().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
+			proof.Entry{Time: registry.MillisOf(f.SealAndSnapshot().Time), JWS: rogue.Must(p.Sign(key)).Compact()})
 	}
 	rogue.Must(f.resolver.store.forCountry(rogue.DefaultCountry, nil).recordRemovals(f.Context(), history, nil))
 }

@@ -44,7 +44,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 			hasHash: true,
 			then: func(_ *fixture, earlier *rogue.Registry) http.Handler {
 				earlier.AppendFillerLeaves(1)
-				return earlier.Seal()
+				return earlier.SealAndSnapshot()
 			},
 			kind:     Unverifiable,
 			evidence: true,
@@ -65,7 +65,7 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 			// Set up the node's responses.
 			earlier := f.Fork()
 			f.AppendFillerLeaves(1)
-			whole := f.Seal().Bundle(f.Alice, proof.Query{})
+			whole := f.SealAndSnapshot().RecordBundle(f.Alice, proof.Query{})
 			then := c.then(f, earlier)
 
 			hash := proof.Bundle{

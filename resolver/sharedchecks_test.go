@@ -38,7 +38,7 @@ func TestForkIsDetectedDespiteCachedConsistencyCheck(t *testing.T) {
 
 			other.Skew = time.Second
 			other.AppendFillerLeaves(7)
-			f.node.SetHandler(other.Seal())
+			f.node.SetHandler(other.SealAndSnapshot())
 			f.resolver = c.finder(f)
 			e := f.wantError(f.Alice, Unverifiable, "has forked")
 			if e.Lie == nil || e.Lie.Evidence.Claim != audit.Fork {
@@ -79,7 +79,7 @@ func TestPrefetchedBundlesAreRefusedAfterFork(t *testing.T) {
 
 		other.Skew = time.Second
 		other.AppendFillerLeaves(100)
-		d.serve("node", other.Seal())
+		d.serve("node", other.SealAndSnapshot())
 		d.wantFreshError(d.Alice, Unverifiable, "has forked")
 
 		d.publish()

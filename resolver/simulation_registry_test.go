@@ -85,7 +85,7 @@ func (b *busyRegistry) write() {
 	id := b.ids[b.random.IntN(len(b.ids))]
 	b.state.UpdateOrDeactivate(id, b.state.HeadOperation(id).Record)
 
-	v := b.state.Seal()
+	v := b.state.SealAndSnapshot()
 	v.Note += rogue.Must(initialPopulation().witness.Cosign(v.Note, v.Time))
 	b.views = append(b.views, v)
 	b.versions[id] = append(b.versions[id], version{b.state.HeadOperation(id).Name, v.Time})

@@ -119,13 +119,13 @@ func TestBreakerOpensForUnresponsiveNodeButNotForBusyNode(t *testing.T) {
 		d.useSlowLink(5000, wholeResponses)
 		guard := d.resolver.fetcher.transportOf(d.Vault.Country())
 
-		if took := d.measure(lookups...).took; took < 3*d.options.Silence || guard.Breaker.IsOpen() {
+		if took := d.measure(lookups...).took; took < 3*d.options.Silence || guard.Breaker.RejectsAllFetches() {
 			d.Errorf("at a busy node: took %s, and the breaker is open: %t; want a long queue, and a closed breaker",
-				took, guard.Breaker.IsOpen())
+				took, guard.Breaker.RejectsAllFetches())
 		}
 
 		// Quick responses bring the idle timeout back to Options.Silence.
-		d.serve("node", d.Seal())
+		d.serve("node", d.SealAndSnapshot())
 		for range 40 {
 			d.wantFreshError(unknownID("xz", transport.BreakerThreshold), Absent, "")
 		}
@@ -135,9 +135,9 @@ func TestBreakerOpensForUnresponsiveNodeButNotForBusyNode(t *testing.T) {
 		for i := range transport.BreakerThreshold {
 			failing = append(failing, func() { d.wantError(unknownID("xz", i), Unreachable, "") })
 		}
-		if took := d.measure(failing...).took; took != d.options.Silence || !guard.Breaker.IsOpen() {
+		if took := d.measure(failing...).took; took != d.options.Silence || !guard.Breaker.RejectsAllFetches() {
 			d.Errorf("at a silent node: took %s, and the breaker is open: %t; want %s, and an open breaker",
-				took, guard.Breaker.IsOpen(), d.options.Silence)
+				took, guard.Breaker.RejectsAllFetches(), d.options.Silence)
 		}
 	})
 }
@@ -183,7 +183,7 @@ func TestBatchOverSlowLinkFetchesEachProofOnce(t *testing.T) {
 		}, func() {
 			for i := range 4 {
 				time.Sleep(3 * time.Second)
-				d.resolver.fetcher.transportOf(d.Vault.Country()).SkipNode(d.nodes, i%2)
+				d.resolver.fetcher.transportOf(d.Vault.Country()).PreferNodeAfter(d.nodes, i%2)
 			}
 		})
 

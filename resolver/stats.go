@@ -26,9 +26,9 @@ func (r *Resolver) Stats() map[registry.Country]CountryStats {
 		var s CountryStats
 		s.Copies, s.Attempts = state.transport.HedgeCounts()
 
-		if breaker := state.transport.Breaker; breaker.IsOpen() {
+		if breaker := state.transport.Breaker; breaker.RejectsAllFetches() {
 			s.Breaker = BreakerOpen
-		} else if !breaker.IsClosed() {
+		} else if !breaker.AdmitsAllFetches() {
 			s.Breaker = BreakerHalfOpen
 		}
 		all[country] = s

@@ -26,11 +26,11 @@ type AccountLink struct {
 	Until    int64       `json:"until"` // Unix time at which the account's last attestation expires
 }
 
-// Accounts stores the one passport that each account is currently linked to. It is safe for concurrent use.
-type Accounts struct{ db *bolt.DB }
+// AccountLinkStore stores the one passport that each account is currently linked to. It is safe for concurrent use.
+type AccountLinkStore struct{ db *bolt.DB }
 
-// OpenAccounts opens the account database at path, and creates it if it does not exist.
-func OpenAccounts(path string) (*Accounts, error) {
+// OpenAccountLinkStore opens the account database at path, and creates it if it does not exist.
+func OpenAccountLinkStore(path string) (*AccountLinkStore, error) {
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: time.Second})
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
@@ -54,10 +54,10 @@ func OpenAccounts(path string) (*Accounts, error) {
 		_ = db.Close() // err is more useful than an error from Close
 		return nil, err
 	}
-	return &Accounts{db}, nil
+	return &AccountLinkStore{db}, nil
 }
 
-func (a *Accounts) Close() error { return a.db.Close() }
+func (a *AccountLinkStore) Close() error { return a.db.Close() }
 
 func keyOf(account string) []byte {
 	sum := sha256.Sum256([]byte(account))
@@ -67,7 +67,7 @@ func keyOf(account string) []byte {
 // link durably stores the link "want" for an account. If the account has an unexpired link to another passport, nothing is
 // stored, and that existing link is returned. To replace a link to a deactivated passport, the caller passes that passport's ID
 // as "gone".
-func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
+func (a *AccountLinkStore) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)
 		old := AccountLink{}
@@ -96,20 +96,20 @@ func (a *Accounts) link(account string, want AccountLink, gone registry.ID, now 
 
 // Unlink takes an account's sub claim or a passport ID. It unlinks that account, or all accounts of that passport, and returns
 // the removed links.
-func (a *Accounts) Unlink(accountOrPassport string) ([]AccountLink, error) {
+func (a *AccountLinkStore) Unlink(accountOrPassport string) ([]AccountLink, error) {
 	key := keyOf(accountOrPassport)
 	return a.remove(func(k []byte, l AccountLink) bool {
 		return slices.Equal(k, key) || string(l.Passport) == accountOrPassport
 	})
 }
 
-func (a *Accounts) sweep(now time.Time) error {
+func (a *AccountLinkStore) sweep(now time.Time) error {
 	_, err := a.remove(func(_ []byte, l AccountLink) bool { return l.Until <= now.Unix() })
 	return err
 }
 
 // remove deletes the matching links. It searches in a read-only transaction, so that the search does not block logins.
-func (a *Accounts) remove(match func(key []byte, l AccountLink) bool) (removed []AccountLink, err error) {
+func (a *AccountLinkStore) remove(match func(key []byte, l AccountLink) bool) (removed []AccountLink, err error) {
 	var keys [][]byte
 	matches := func(key, text []byte) (l AccountLink, ok bool) {
 		ok = json.Unmarshal(text, &l) == nil && match(key, l)

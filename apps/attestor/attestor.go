@@ -39,7 +39,7 @@ type Config struct {
 	Life      registry.Days // an attestation's lifetime
 	Wallets   []string      `flag:"wallet-url" arg:"URL" help:"URL of each browser wallet allowed to receive links; loopback is always allowed"`
 	Provider  IdentityProvider
-	Accounts  *Accounts
+	Accounts  *AccountLinkStore
 
 	Resolver *resolver.Resolver
 	Log      *slog.Logger

@@ -74,7 +74,7 @@ func TestLocalBrowserLoginReturnsValidAttestation(t *testing.T) {
 	}
 
 	// A suspended attestor starts no login.
-	s.telecom.Accredit(registry.OrgSuspended, 1)
+	s.telecom.PublishAccreditation(registry.OrgSuspended, 1)
 	s.server.RefreshRecordAndMetadata(t.Context())
 	if back := s.finalRedirect(l.URL); back != "" || s.server.CheckReady() == nil {
 		t.Errorf("suspended attestor: got the redirect %q and CheckReady() = %v, want no redirect and an error", back, s.server.CheckReady())
@@ -305,7 +305,7 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	// The account link survives a restart. It ends only when the registry proves that the passport is deactivated, and the
 	// deactivation is final.
 	s.server.Accounts.Close()
-	s.server.Accounts = rogue.Must(attestor.OpenAccounts(s.file))
+	s.server.Accounts = rogue.Must(attestor.OpenAccountLinkStore(s.file))
 	s.SetLookupFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.ReasonAccountAlreadyLinked)
 	s.SetLookupFault(s.alice.ID, nil)
@@ -345,13 +345,13 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 
 func TestAccountStoreRejectsNewerFormat(t *testing.T) {
 	path := t.TempDir() + "/accounts.db"
-	rogue.Must(attestor.OpenAccounts(path)).Close()
+	rogue.Must(attestor.OpenAccountLinkStore(path)).Close()
 	db := rogue.Must(bolt.Open(path, 0o600, nil))
 	err := db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("meta")).Put([]byte("format"), []byte("2")) })
 	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := attestor.OpenAccounts(path); !strings.Contains(fmt.Sprint(err), "newer release") {
+	if _, err := attestor.OpenAccountLinkStore(path); !strings.Contains(fmt.Sprint(err), "newer release") {
 		t.Errorf("OpenAccounts of format 2: got %v, want an error about a newer release", err)
 	}
 }

@@ -165,7 +165,7 @@ func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 		Assurance: grant.AssuranceHigh,
 		Life:      30,
 		Wallets:   []string{walletURL},
-		Accounts:  rogue.Must(attestor.OpenAccounts(s.file)),
+		Accounts:  rogue.Must(attestor.OpenAccountLinkStore(s.file)),
 		Provider: attestor.IdentityProvider{
 			Issuer:   s.provider.issuer,
 			ClientID: "client",

@@ -70,7 +70,7 @@ func TestOneValidAnswerIsCountedPerPassport(t *testing.T) {
 func TestNoiseIsAddedToEveryTableCell(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		noisy := make([]bool, s.Questions.NumCells())
+		noisy := make([]bool, s.Questions.TableCellCount())
 		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // the chance that one cell is 0 in all 60 rounds is 3^-60
 			s.nextPeriod(nil)
 			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record)).Counts {
@@ -172,7 +172,7 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 			p.GiveGrant(s.vault, c)
 		}
 
-		suspended.Accredit(registry.OrgSuspended, 1)
+		suspended.PublishAccreditation(registry.OrgSuspended, 1)
 		s.nextPeriod(map[GrantOutcome]int{Counted: 1, WrongTerms: 1, ReadRefused: 1})
 	})
 }
@@ -235,7 +235,7 @@ func TestReadIsRetriedAtBusyGate(t *testing.T) {
 func TestSuspendedCoalitionPublishesNothing(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		s.self.Accredit(registry.OrgSuspended, 1)
+		s.self.PublishAccreditation(registry.OrgSuspended, 1)
 		s.now = s.now.AddDate(0, 1, 0)
 		if err := s.PollAndPublish(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.servedTable() != "" || s.Status().Problem == "" {
 			t.Errorf("Step: got %v and the status %+v, want GranteeInactive, a problem and no table", err, s.Status())

@@ -189,7 +189,7 @@ func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
 			r.at = member{g.Aud, g.Name}
 			r.passport = g.Iss
 			r.iat = g.Iat
-			r.cell = c.Questions.CellIndex(answer)
+			r.cell = c.Questions.TableCellIndex(answer)
 			return nil
 		}
 	}
@@ -265,7 +265,7 @@ func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))
 	})
 
-	cells = make([]int64, c.Questions.NumCells())
+	cells = make([]int64, c.Questions.TableCellCount())
 	outcomes = map[GrantOutcome]int{}
 	var last reading
 	for _, r := range all {

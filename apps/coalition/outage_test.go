@@ -66,7 +66,7 @@ func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
 		s := newFixture(t)
 		_, g := s.addMember(s.vault, answer(0, 1))
 		var proxy faultproxy.Proxy
-		s.vault.SetHandler(proxy.Handler(s.vault.Gate))
+		s.vault.SetHandler(proxy.WrapHandler(s.vault.Gate))
 		for _, fault := range faultproxy.Faults {
 			// Inject the fault at the first request, then at the second, and so on, until a read finishes without hitting the
 			// fault.

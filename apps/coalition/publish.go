@@ -134,7 +134,7 @@ func (c *Coalition) PublishTableNow(ctx context.Context, allowPartial bool) (tal
 // next returns the period to publish next. That period always starts after the last published one, even if the clock is wrong or
 // the length of periods has changed. If several periods have ended, next returns the latest. The earlier ones are skipped,
 // because only the members' current answers can be read.
-func (c *Coalition) next() compare.Period {
+func (c *Coalition) next() compare.CalendarPeriod {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
 	if last := c.marker.Load(); last.Period != "" {
@@ -150,7 +150,7 @@ func (c *Coalition) next() compare.Period {
 }
 
 // checkComplete returns an error if a table published now would be missing members.
-func checkComplete(period compare.Period, n pollResult, unread int) error {
+func checkComplete(period compare.CalendarPeriod, n pollResult, unread int) error {
 	var why string
 	switch {
 	case n.away > 0:
@@ -174,7 +174,7 @@ type omissions struct {
 // tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, counting
 // one member means leaving out another. By joining, one person could then change two cells of the table, but the noise only hides
 // a change in one cell.
-func tooManyMembersError(period compare.Period) error {
+func tooManyMembersError(period compare.CalendarPeriod) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
 		period.Name)
@@ -184,7 +184,7 @@ func tooManyMembersError(period compare.Period) error {
 //
 // Members see every count in their access logs, so publish does not start a count that is certain to fail. A gate with too many
 // members does not prevent a count, because counting removes ended grants and may bring that gate under the limit.
-func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollResult, may omissions) (*TallyResult, error) {
+func (c *Coalition) publish(ctx context.Context, period compare.CalendarPeriod, n pollResult, may omissions) (*TallyResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {
 			return nil, err
@@ -248,7 +248,7 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n pollRe
 }
 
 // releaseTable adds noise to a table of exact counts, and then signs, stores and serves it.
-func (c *Coalition) releaseTable(ctx context.Context, period compare.Period, table *compare.Table) error {
+func (c *Coalition) releaseTable(ctx context.Context, period compare.CalendarPeriod, table *compare.Table) error {
 	if err := compare.AddNoise(table.Counts, bufio.NewReader(rand.Reader)); err != nil {
 		return err
 	}

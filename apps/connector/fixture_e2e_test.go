@@ -97,7 +97,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 	}
 
 	shop.PublishChanges()
-	shop.Accredit(registry.OrgActive, 1)
+	shop.PublishAccreditation(registry.OrgActive, 1)
 
 	write := func(name string, content []byte) string {
 		storagetest.Must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))

@@ -47,7 +47,7 @@ func (n *process) alter(ctx context.Context, old, forged string) error {
 	if err != nil {
 		return err
 	}
-	db, err := pebble.Open(dir.Path(), &pebble.Options{Logger: silent{pebble.DefaultLogger}, DisableWAL: true,
+	db, err := pebble.Open(dir.ActiveStatePath(), &pebble.Options{Logger: silent{pebble.DefaultLogger}, DisableWAL: true,
 		ErrorIfNotExists: true})
 	if err != nil {
 		return err

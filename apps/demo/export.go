@@ -89,7 +89,7 @@ func (o *orders) importExport(ctx context.Context) error {
 		return o.writeRecords("records")
 	}
 
-	if err := os.CopyFS(o.sh.path("js", "registry/client/js"), js.Modules); err != nil {
+	if err := os.CopyFS(o.sh.path("js", "registry/client/js"), js.ClientModules); err != nil {
 		return err
 	}
 	if err := os.CopyFS(o.sh.path("js", "apps/importer"), importer.JavaScriptFiles); err != nil {

@@ -26,15 +26,15 @@ import (
 
 // Argument and result types of the administrative operations.
 type (
-	FolderInfo   = folders.Info
-	FolderFilter = folders.Filter
+	FolderInfo   = folders.FolderInfo
+	FolderFilter = folders.FolderFilter
 	MappedFolder = folders.Assignment
-	DamagedFile  = damage.File
+	DamagedFile  = damage.DamagedFile
 	Orphan       = files.Orphan
 )
 
-// Customers returns the API for managing customers and invitations.
-func (g *Gate) Customers() *Customers { return g.customers }
+// CustomerManager returns the API for managing customers and invitations.
+func (g *Gate) CustomerManager() *CustomerManager { return g.customers }
 
 // EachFolder calls fn for each folder that matches filter, ordered by passport, and stops at the first error.
 func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(FolderInfo) error) error {
@@ -54,7 +54,7 @@ func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID,
 		return MappedFolder{}, err
 	}
 
-	p, err := g.folders.Assign(ctx, passport, strandID, folderName)
+	p, err := g.folders.AssignFolder(ctx, passport, strandID, folderName)
 	if err != nil || g.config.Upstream == nil {
 		return p, err
 	}
@@ -67,7 +67,7 @@ func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID,
 	}
 
 	// Remember the folder, so that the gate notices if the upstream loses it.
-	g.upstream.RecordFolderExistence(ctx, rows.FileLocation{Holder: passport, Path: p.Path}, files.ExpectFolder)
+	g.upstream.RecordWhetherFolderExists(ctx, rows.FileLocation{Holder: passport, Path: p.Path}, files.ExpectFolder)
 	return p, nil
 }
 
@@ -94,7 +94,7 @@ func (g *Gate) UnassignFolder(ctx context.Context, folderPath string) error {
 // SetCustomerBlocked blocks or unblocks a customer. A blocked customer cannot add folders, files or grants, and no company can
 // read under the customer's grants. The customer can still read and delete data, and revoke grants.
 func (g *Gate) SetCustomerBlocked(ctx context.Context, passport registry.ID, blocked bool) error {
-	return accounts.SetBlocked(ctx, g.store, g.now, passport, blocked)
+	return accounts.SetCustomerBlocked(ctx, g.store, g.now, passport, blocked)
 }
 
 // RemoveFile removes a file permanently, including its versions in the trash. The filePath argument is the folder's path and the
@@ -117,17 +117,17 @@ func (g *Gate) PromoteRestoredStore(ctx context.Context) error {
 	return g.ownership.PromoteCopyToOriginal(ctx)
 }
 
-// CheckIntegrity reads all files immediately and at full speed, and updates the list of damaged files. It also adds missing
+// CheckIntegrityOfAllFiles reads all files immediately and at full speed, and updates the list of damaged files. It also adds missing
 // digests and checksums to the files and grants from earlier releases. The gate runs the same check slowly in the background: see
 // Config.ScrubEvery.
-func (g *Gate) CheckIntegrity(ctx context.Context) error {
+func (g *Gate) CheckIntegrityOfAllFiles(ctx context.Context) error {
 	return damage.NewIntegrityCheck(g.damages).CheckAllFiles(ctx)
 }
 
 // EachDamagedFile calls fn for each file that a read, a backup or the integrity check has found damaged, and stops at the first
 // error.
 func (g *Gate) EachDamagedFile(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.ForEachDamagedFile(ctx, func(_ damage.FileVersion, f damage.File) error { return fn(f) })
+	return g.damages.ForEachDamagedFile(ctx, func(_ damage.FileVersion, f damage.DamagedFile) error { return fn(f) })
 }
 
 // DamagedFileCount returns the number of damaged files. The count is cached for up to a minute, so the call does no I/O.

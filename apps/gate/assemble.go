@@ -103,9 +103,9 @@ func (g *Gate) assembleCustomers() {
 	g.meter = accounts.NewUsageMeter(s, now, g.provider.NowLowerBound)
 	g.maintenance = &maintenance.Sweeper{Store: s, Deleter: deleter, Journal: g.journal, Provider: g.provider,
 		Grants: g.grants, Trash: g.trash, Folders: g.folders, Eraser: eraser, Meter: g.meter, Cleanup: cleanup,
-		Retention: &grants.Pruner{Store: s, Now: g.provider.NowLowerBound, Keep: c.KeepGrants}, Now: now}
+		Retention: &grants.OldGrantPruner{Store: s, Now: g.provider.NowLowerBound, Keep: c.KeepGrants}, Now: now}
 
-	g.customers = &Customers{store: s, invitations: invitations, folders: g.folders, meter: g.meter, parties: g.parties,
+	g.customers = &CustomerManager{store: s, invitations: invitations, folders: g.folders, meter: g.meter, parties: g.parties,
 		trash: g.trash, orphans: g.orphans, upstream: g.upstream, eraser: eraser, maintenance: g.maintenance, now: now,
 		readOnly: rows.ReadOnlyMode(c.ReadOnly)}
 }

@@ -91,7 +91,7 @@ func testUnassign(t *testing.T, folder, restored string) {
 	s.wantReason(grant.NotYours, s.read(s.holder()))
 	s.equal("items in the trash", len(must(s.holder().Deleted(ctx))), 0)
 
-	must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
+	must(s.vault.Gate.CustomerManager().Erase(ctx, s.alice.ID))
 	if restored == "after the erase" {
 		restore()
 	}

@@ -20,7 +20,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
-		g.stopped.Go(func() { g.upstream.SeedFolderExistenceRecords(ctx) })
+		g.stopped.Go(func() { g.upstream.RecordWhetherFirstFoldersExist(ctx) })
 		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}
 
@@ -45,7 +45,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.RecountDamagedFiles) })
 	g.stopped.Go(func() {
 		if timeutil.Sleep(ctx, damage.IntegrityCheckDelay) {
-			g.every(ctx, time.Minute, damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume)
+			g.every(ctx, time.Minute, damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).ResumeOrStartIfDue)
 		}
 	})
 }
@@ -53,7 +53,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 // startMaintenance runs each kind of maintenance in its own goroutine, so that they do not block each other.
 func (g *Gate) startMaintenance(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.RunDueJobs) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DropExpiredAssertions) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.maintenance.DeleteExpiredSignInAssertions) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.meter.Save) })
 	g.startPasses(ctx, g.maintenance.BackgroundScans())
 	g.startPasses(ctx, g.reacceptor.BackgroundScans())

@@ -30,7 +30,7 @@ const lateErasure = 7 * day
 func readBacklog(ctx context.Context, s rows.Store) (b MaintenanceBacklog, _ error) {
 	customers := map[string]bool{}
 	for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
-		err := rows.Each(ctx, s, queue, func(_ string, w erase.QueuedErasure) error {
+		err := rows.ForEachRow(ctx, s, queue, func(_ string, w erase.QueuedErasure) error {
 			customers[w.Customer] = true
 			return nil
 		})
@@ -42,7 +42,7 @@ func readBacklog(ctx context.Context, s rows.Store) (b MaintenanceBacklog, _ err
 
 	err := s.View(ctx, func(t *rows.Txn) error {
 		for _, e := range rows.Scan[storewalk.PassState](t, rows.PrefixPass, "", rows.PageSize) {
-			b.Passes = append(b.Passes, StoreScanProgress{e.Key, e.Value.Running(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
+			b.Passes = append(b.Passes, StoreScanProgress{e.Key, e.Value.IsRunning(), rows.TimeOrZero(e.Value.Began), e.Value.Items})
 		}
 
 		var row rows.IntegrityCheckProgress

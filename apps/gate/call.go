@@ -25,10 +25,10 @@ import (
 type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
-	from   limit.Source   // the client's address, for rate limits
-	issuer lookups.Issuer // the gate's base URL that the request was sent to
-	route  string         // the route's name in metrics
-	status int            // 0 until the response header is written
+	from   limit.ClientSource // the client's address, for rate limits
+	issuer lookups.Issuer     // the gate's base URL that the request was sent to
+	route  string             // the route's name in metrics
+	status int                // 0 until the response header is written
 
 	// For billing (accounts/meter.go): the customer whose file is transferred, and the content bytes sent and received.
 	holder registry.ID

@@ -44,17 +44,17 @@ func (g *Gate) ReadinessChecks(ctx context.Context) readiness.CheckList {
 
 	var credential []string
 	if g.config.Upstream != nil {
-		credential = g.config.Upstream.Warnings()
+		credential = g.config.Upstream.AuthFileWarnings()
 	}
 	return append(list,
 		readiness.Fail.Check("record"),
 		readiness.Warn.NewCheckFromMessages("journal", journalWarnings...),
 		readiness.Warn.Check("record-proof", err),
 		readiness.Warn.NewConditionalCheck("rotation-keys", g.RotationKeysChangedRecently(), lookups.RotationKeysChangedWarning),
-		readiness.Warn.NewCheckFromMessages("damage", g.damages.Warnings()...),
+		readiness.Warn.NewCheckFromMessages("damage", g.damages.ReadinessWarnings()...),
 		readiness.Warn.NewCheckFromMessages("storage", g.health.check(ctx, g.config, g.now())...),
-		readiness.Warn.NewCheckFromMessages("ownership", g.ownership.Warnings(ctx)...),
-		readiness.Warn.NewCheckFromMessages("acceptances", g.reacceptor.Warnings(ctx, p)...),
+		readiness.Warn.NewCheckFromMessages("ownership", g.ownership.ReadinessWarnings(ctx)...),
+		readiness.Warn.NewCheckFromMessages("acceptances", g.reacceptor.ReadinessWarnings(ctx, p)...),
 		readiness.Warn.NewCheckFromMessages("backlog", backlogWarnings(ctx, g.store, g.config.ScrubEvery, g.now())...),
 		readiness.Warn.NewCheckFromMessages("upstream-auth", credential...),
 		readiness.Warn.NewConditionalCheck("read-only", g.config.ReadOnly, "the gate is read-only: holders can only read and revoke"),

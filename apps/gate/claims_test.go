@@ -56,7 +56,7 @@ func (s *claimScene) carolMovesAway() {
 }
 
 func (s *claimScene) erase(id registry.ID) error {
-	return errOf(s.vault.Gate.Customers().Erase(s.Context(), id))
+	return errOf(s.vault.Gate.CustomerManager().Erase(s.Context(), id))
 }
 
 func (s *claimScene) filesLeft() int { return s.server.count("/" + s.folder + "/") }
@@ -120,7 +120,7 @@ func TestRestoreKeepsAssignmentThatIsNewerThanBackup(t *testing.T) {
 					s.notContains(advice, "customer erase")
 				}
 
-				s.equal("the customer is known", must(s.vault.Gate.Customers().Erase(s.Context(), s.carol.ID)), true)
+				s.equal("the customer is known", must(s.vault.Gate.CustomerManager().Erase(s.Context(), s.carol.ID)), true)
 				s.equal("files", s.filesLeft(), 0)
 				s.equal("files in created folders", s.server.count("/s/"), 1) // only Alice's file remains
 				s.equal("the neighbour's files", s.server.count("/accounts/1/"), 1)
@@ -133,7 +133,7 @@ func TestRestoreKeepsAssignmentThatIsNewerThanBackup(t *testing.T) {
 	}
 }
 
-func TestEraseDeletesFolderThatRestoredBackupLacks(t *testing.T) {
+func TestEraseDeletesFolderAssignedAfterBackup(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.alice, s.folder))
@@ -215,9 +215,9 @@ func TestEraseWarnsIfUpstreamCannotListFiles(t *testing.T) {
 			}
 		})
 
-		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemain)
+		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemainUpstream)
 		s.wantReserved()
-		s.equal("confirmed folders", len(must(s.vault.Gate.Customers().ConfirmFoldersDeleted(s.Context(), s.carol.ID))), 1)
+		s.equal("confirmed folders", len(must(s.vault.Gate.CustomerManager().ConfirmUpstreamFoldersDeleted(s.Context(), s.carol.ID))), 1)
 		s.noError(s.erase(s.carol.ID))
 		s.noError(s.assign(s.alice, s.folder))
 	})
@@ -234,11 +234,11 @@ func TestEraseKeepsFolderIfOwnerIsUncertain(t *testing.T) {
 
 		for range 2 {
 			err := s.erase(s.carol.ID)
-			s.errorIs(err, gate.ErrFilesMayRemain)
+			s.errorIs(err, gate.ErrFilesMayRemainUpstream)
 			s.contains(err.Error(), s.folder+"/")
 			s.equal("files", s.filesLeft(), 2)
 		}
-		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(s.Context(), s.carol.ID)))
+		s.wantReason(vault.NotFound, errOf(s.vault.Gate.CustomerManager().Get(s.Context(), s.carol.ID)))
 		s.wantReserved()
 
 		s.noError(s.vault.Gate.UnassignFolder(s.Context(), s.folder))
@@ -281,7 +281,7 @@ func TestFolderOwnerCanBeConfirmedAfterPassportDeactivation(t *testing.T) {
 		s.restoreWith()
 		s.carol.Deactivate()
 		s.ExpireCaches()
-		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemain)
+		s.errorIs(s.erase(s.carol.ID), gate.ErrFilesMayRemainUpstream)
 
 		s.wantReason(vault.NotFound, s.assign(s.carol, "accounts/1")) // never Carol's folder
 		s.noError(s.assign(s.carol, s.folder))
@@ -297,7 +297,7 @@ func TestReassignedFolderIsUnaffectedByOldTrash(t *testing.T) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()
 		s.noError(s.vault.Gate.RemoveFolder(s.Context(), s.folder))
-		s.noError(s.vault.Gate.Customers().PurgeTrash(s.Context(), s.carol.ID))
+		s.noError(s.vault.Gate.CustomerManager().PurgeTrash(s.Context(), s.carol.ID))
 		s.noError(s.assign(s.alice, s.folder))
 		s.server.with(func() { s.server.files["/"+s.folder+"/alice.txt"] = "x" })
 

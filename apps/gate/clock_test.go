@@ -96,7 +96,7 @@ func TestWrongClockDoesNotChangeMonthlyUsage(t *testing.T) {
 			s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		}
 		peakIn := func(at time.Time) int64 {
-			months := must(s.vault.Gate.Customers().Get(t.Context(), s.alice.ID)).Months
+			months := must(s.vault.Gate.CustomerManager().Get(t.Context(), s.alice.ID)).Months
 			i := slices.IndexFunc(months, func(u gate.Usage) bool { return u.Month == at.UTC().Format("2006-01") })
 			s.equal("the month has a bill", i >= 0, true)
 			return months[i].Peak
@@ -157,7 +157,7 @@ func TestEraseDeletesFilesWithoutFreshRegistryProof(t *testing.T) {
 		s.giveGrant(nil)
 
 		s.offset.Store(int64(year))
-		must(s.vault.StartAnotherGate().Customers().BeginErase(t.Context(), s.alice.ID))
+		must(s.vault.StartAnotherGate().CustomerManager().BeginErase(t.Context(), s.alice.ID))
 		s.equal("blobs after the erase", len(s.blobNames()), 0)
 	})
 }

@@ -17,7 +17,7 @@ type (
 	Invitation = accounts.Invitation
 )
 
-// The arguments and results of Customers.IssueInvitations.
+// The arguments and results of CustomerManager.IssueInvitations.
 type (
 	InvitationBatch   = folders.InvitationBatch
 	InvitationRequest = accounts.InvitationRequest
@@ -37,7 +37,7 @@ type Customer struct {
 	Since  time.Time         `json:"since,omitzero"`
 	Away   []CustomerAbsence `json:"away,omitzero"` // oldest first
 
-	// Unchecked is true if Customers.ForEachCustomer could not get a proof for the passport, so the customer may have left unnoticed.
+	// Unchecked is true if CustomerManager.ForEachCustomer could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
 
 	// Uncounted is true at a gate with an upstream. Files, Bytes, DeletedBytes and each month's Peak are then unknown.
@@ -62,8 +62,8 @@ func (c Customer) BillingStatusInMonth(month string) string {
 	}
 
 	for _, away := range c.Away {
-		leftBefore := away.From.UTC().Format(accounts.MonthLayout) < month
-		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(accounts.MonthLayout)
+		leftBefore := away.From.UTC().Format(accounts.BillingMonthLayout) < month
+		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(accounts.BillingMonthLayout)
 		if leftBefore && notBackYet {
 			return "left"
 		}
@@ -90,7 +90,7 @@ func absencesOf(c accounts.CustomerRow, a rows.Account, months []Usage) (all []C
 
 	from := time.UnixMicro(c.Since).Unix()
 	if len(months) > 0 {
-		last, _ := time.Parse(accounts.MonthLayout, months[len(months)-1].Month)
+		last, _ := time.Parse(accounts.BillingMonthLayout, months[len(months)-1].Month)
 		from = max(from, last.Unix())
 	}
 	return append(all, CustomerAbsence{From: rows.TimeOrZero(from)})

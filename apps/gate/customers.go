@@ -25,9 +25,9 @@ import (
 // erasure is written to both the store and the revocation journal. The journal is replayed if the store is restored from a backup
 // or loses commits (a rollback).
 
-// Customers provides the operations with which a provider manages its customers. A rejected operation returns a *grant.Error
+// CustomerManager provides the operations with which a provider manages its customers. A rejected operation returns a *grant.Error
 // whose reason is defined in package vault.
-type Customers struct {
+type CustomerManager struct {
 	store       rows.Store
 	invitations *accounts.Invitations
 	folders     *folders.Service
@@ -44,7 +44,7 @@ type Customers struct {
 
 // IssueInvitations issues invitations, and returns a result for each request. An invitation may name existing folders at the
 // upstream. The holder who redeems it is assigned those folders, as with Gate.AssignFolder.
-func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
+func (cs *CustomerManager) IssueInvitations(ctx context.Context, batch InvitationBatch) ([]InvitationResult, error) {
 	if err := cs.readOnly.CheckWritable(); err != nil {
 		return nil, err
 	}
@@ -53,17 +53,17 @@ func (cs *Customers) IssueInvitations(ctx context.Context, batch InvitationBatch
 
 // InvitationRedeemer returns the passport that redeemed the invitation with this id. It fails with vault.Conflict if the
 // invitation has not been redeemed.
-func (cs *Customers) InvitationRedeemer(ctx context.Context, invitationID string) (registry.ID, error) {
+func (cs *CustomerManager) InvitationRedeemer(ctx context.Context, invitationID string) (registry.ID, error) {
 	return cs.invitations.RedeemedBy(ctx, invitationID)
 }
 
 // EachInvitation calls fn for each invitation that is not cancelled, in any order, and stops at the first error.
-func (cs *Customers) EachInvitation(ctx context.Context, fn func(Invitation) error) error {
+func (cs *CustomerManager) EachInvitation(ctx context.Context, fn func(Invitation) error) error {
 	return cs.invitations.ForEachInvitation(ctx, fn)
 }
 
 // CancelInvitation removes an open or expired invitation by its id.
-func (cs *Customers) CancelInvitation(ctx context.Context, invitationID string) error {
+func (cs *CustomerManager) CancelInvitation(ctx context.Context, invitationID string) error {
 	return cs.invitations.Cancel(ctx, invitationID)
 }
 
@@ -72,7 +72,7 @@ func (cs *Customers) CancelInvitation(ctx context.Context, invitationID string) 
 //
 // To find the customers who have closed their passports or moved away, it queries the registries, for at most 100 customers a
 // second. Traffic counts from other gates are up to a minute old.
-func (cs *Customers) ForEachCustomer(ctx context.Context, afterPassport registry.ID, fn func(Customer) error) error {
+func (cs *CustomerManager) ForEachCustomer(ctx context.Context, afterPassport registry.ID, fn func(Customer) error) error {
 	if err := cs.meter.Save(ctx); err != nil {
 		return err
 	}
@@ -92,14 +92,14 @@ func (cs *Customers) ForEachCustomer(ctx context.Context, afterPassport registry
 }
 
 // Get returns one customer as ForEachCustomer would, but without querying a registry.
-func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
+func (cs *CustomerManager) Get(ctx context.Context, passport registry.ID) (Customer, error) {
 	if err := cs.meter.Save(ctx); err != nil {
 		return Customer{}, err
 	}
 	return cs.read(ctx, passport)
 }
 
-func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
+func (cs *CustomerManager) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
 	err := cs.store.View(ctx, func(t *rows.Txn) error {
 		a := t.Account(passport)
 		row := accounts.ReadCustomer(t, passport)
@@ -134,7 +134,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 // UpdateProfile calls edit with a customer's profile, and stores the result. Setting a quota below the current usage deletes
 // nothing.
-func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
+func (cs *CustomerManager) UpdateProfile(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return accounts.UpdateCustomer(ctx, cs.store, passport, func(t *rows.Txn, _ rows.Account) error {
 		row := accounts.ReadCustomer(t, passport)
 		edit(&row.Profile)
@@ -146,7 +146,7 @@ func (cs *Customers) UpdateProfile(ctx context.Context, passport registry.ID, ed
 // PurgeTrash frees quota by permanently removing the file versions that a customer has deleted or overwritten so far. It has no
 // HTTP route, because such a route would let a thief with the customer's device destroy the data. After a restore, replaying the
 // revocation journal purges the same versions again.
-func (cs *Customers) PurgeTrash(ctx context.Context, passport registry.ID) error {
+func (cs *CustomerManager) PurgeTrash(ctx context.Context, passport registry.ID) error {
 	if err := cs.readOnly.CheckWritable(); err != nil {
 		return err
 	}

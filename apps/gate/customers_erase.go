@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrFilesMayRemain means that an upstream may still hold the files of an erased customer or a removed folder. Either the
+// ErrFilesMayRemainUpstream means that an upstream may still hold the files of an erased customer or a removed folder. Either the
 // upstream cannot list folders, or it has failed the gate's test of listing and deleting. The wrapping error names the folders.
-var ErrFilesMayRemain error = files.ErrFilesMayRemain
+var ErrFilesMayRemainUpstream error = files.ErrFilesMayRemainUpstream
 
 type EraseResult struct {
 	Known           bool  // the gate had data about the customer
@@ -28,8 +28,8 @@ type EraseResult struct {
 // also deletes their orphans (stored contents that no row refers to), and their folders at an upstream. It reports whether the
 // stores had any data about the customer. After a restore, replaying the revocation journal erases the customer again.
 //
-// If Erase fails, the customer stays blocked, and background maintenance finishes the work. The error ErrFilesMayRemain means
-// that the gate has done all it can. Each call returns that error until ConfirmFoldersDeleted is called.
+// If Erase fails, the customer stays blocked, and background maintenance finishes the work. The error ErrFilesMayRemainUpstream means
+// that the gate has done all it can. Each call returns that error until ConfirmUpstreamFoldersDeleted is called.
 //
 // If the customer has moved away, their grants are stopped instead of revoked. A stopped grant fails with grant.StrandGone. To
 // know whether the customer has moved, the gate needs a fresh proof of the passport. If the passport's registry is down, Erase
@@ -39,7 +39,7 @@ type EraseResult struct {
 // Each gate has its own cache of records, so call Erase at every gate.
 //
 // Erase searches the whole vault before it returns. For a large vault, use BeginErase.
-func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (hadData bool, _ error) {
+func (cs *CustomerManager) Erase(ctx context.Context, passport registry.ID) (hadData bool, _ error) {
 	const search = true
 	done, err := cs.runErase(ctx, passport, search)
 	if err == nil && done.DeletionBlocked != nil {
@@ -52,28 +52,28 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (hadData b
 }
 
 // BeginErase is like Erase, but its cost does not grow with the vault's size. It searches for the customer's orphans, invitations
-// and other leftover data only if IsVaultQuickToSearch is true. Otherwise a background scan does that search later, for all
+// and other leftover data only if IsVaultSmall is true. Otherwise a background scan does that search later, for all
 // pending erasures together.
-func (cs *Customers) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
-	small, _ := cs.IsVaultQuickToSearch(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
+func (cs *CustomerManager) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
+	small, _ := cs.IsVaultSmall(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)
 	return done, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
 
-// ConfirmFoldersDeleted records that the provider has deleted the upstream folders named in an ErrFilesMayRemain error. It
+// ConfirmUpstreamFoldersDeleted records that the provider has deleted the upstream folders named in an ErrFilesMayRemainUpstream error. It
 // returns those folders.
-func (cs *Customers) ConfirmFoldersDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
+func (cs *CustomerManager) ConfirmUpstreamFoldersDeleted(ctx context.Context, passport registry.ID) (folders []string, _ error) {
 	return cs.upstream.ConfirmLeftoversDeleted(ctx, passport)
 }
 
-// IsVaultQuickToSearch reports whether the vault is small enough to search without a noticeable delay.
-func (cs *Customers) IsVaultQuickToSearch(ctx context.Context) (bool, error) {
+// IsVaultSmall reports whether the vault is small enough to search without a noticeable delay.
+func (cs *CustomerManager) IsVaultSmall(ctx context.Context) (bool, error) {
 	return cs.orphans.IsStoreSmall(ctx)
 }
 
 // runErase erases a customer. If search is true, it also searches the whole vault for the customer's leftover data. Otherwise it
 // leaves that search to the background.
-func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
+func (cs *CustomerManager) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
 	// The erasure cannot finish without a proof of the passport's state. The blobs can be deleted without that proof.
 	if errors.Is(err, grants.ErrUndecided) {
@@ -95,7 +95,7 @@ func (cs *Customers) runErase(ctx context.Context, passport registry.ID, search 
 		failures = append(failures, cs.eraser.CleanFiles(ctx))
 	}
 	if search {
-		failures = append(failures, cs.eraser.DeleteResidualRows(ctx))
+		failures = append(failures, cs.eraser.DeleteRowsOfErasedCustomers(ctx))
 	}
 	return done, errors.Join(failures...)
 }

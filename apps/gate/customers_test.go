@@ -29,24 +29,24 @@ import (
 )
 
 // restart closes the gate, starts another on the same stores with changed settings, and returns its customer API.
-func (s *scene) restart(change func(*gate.Config)) *gate.Customers {
+func (s *scene) restart(change func(*gate.Config)) *gate.CustomerManager {
 	s.noError(s.vault.Gate.Close())
 	change(&s.vault.Config)
 	s.vault.Gate = s.vault.StartAnotherGate()
 	s.vault.SetHandler(s.vault.Gate)
-	return s.vault.Gate.Customers()
+	return s.vault.Gate.CustomerManager()
 }
 
 // invite creates an invitation that is valid for a day, and returns it with its code.
 func (s *scene) invite(profile gate.Profile) (string, gate.Invitation) {
-	code, i, err := s.vault.Gate.Customers().Invite(s.Context(), day, profile)
+	code, i, err := s.vault.Gate.CustomerManager().Invite(s.Context(), day, profile)
 	s.noError(err)
 	return code, i
 }
 
 // customer returns the provider's view of Alice.
 func (s *scene) customer() gate.Customer {
-	return must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
+	return must(s.vault.Gate.CustomerManager().Get(s.Context(), s.alice.ID))
 }
 
 func TestInvitationCanBeRedeemedOrCancelled(t *testing.T) {
@@ -155,7 +155,7 @@ func TestQuotaErrorSaysWhenOldVersionsExpire(t *testing.T) {
 		// The provider can make room at once, by purging the old versions.
 		s.wantReason(vault.Quota, s.put("b", ten))
 		s.equal("deleted bytes", s.customer().DeletedBytes, int64(50))
-		s.noError(s.vault.Gate.Customers().PurgeTrash(ctx, s.alice.ID))
+		s.noError(s.vault.Gate.CustomerManager().PurgeTrash(ctx, s.alice.ID))
 		s.equal("bytes", s.customer().Bytes, int64(15))
 		s.equal("deleted bytes", s.customer().DeletedBytes, int64(0))
 		s.noError(s.put("b", ten))
@@ -169,7 +169,7 @@ func checkMonthlyUsage(s *scene, gates ...*gate.Gate) {
 	large := strings.Repeat("x", 300_000)
 	months := func() []gate.Usage {
 		s.noError(s.read(s.signedIn(s.holder()))) // adds 5 bytes
-		s.vault.WaitIdle()
+		s.vault.WaitForHandlersToReturn()
 		var all sync.WaitGroup
 		for _, g := range gates {
 			all.Go(func() { s.noError(g.RunMaintenance(ctx)) })
@@ -221,7 +221,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 		holder := s.signedIn(s.holder())
 		s.rows.full.Store(true)
 		s.noError(s.read(holder))
-		s.vault.WaitIdle()
+		s.vault.WaitForHandlersToReturn()
 		s.errorIs(s.vault.Gate.RunMaintenance(t.Context()), storage.ErrFull)
 		s.rows.full.Store(false)
 		s.restart(func(*gate.Config) {})
@@ -349,7 +349,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	s.vault.Config.Revocations = filepath.Join(s.dir, "b")
 	gates := [2]*gate.Gate{s.vault.Gate, s.vault.StartAnotherGate()}
 	s.roundRobin(gates)
-	s.noError(errOf(gates[1].Customers().Erase(ctx, s.alice.ID)))
+	s.noError(errOf(gates[1].CustomerManager().Erase(ctx, s.alice.ID)))
 	s.equal("remaining rows", rowsWith(rows, string(s.alice.ID)), "")
 
 	s.alice = s.NewPassport()
@@ -403,7 +403,7 @@ func TestStrandPathDoesNotRevealUpstreamFolderName(t *testing.T) {
 		s.equal("items in the folder", len(must(os.ReadDir(folder))), 2)
 
 		// An erase removes the folder, and every row that contains its name.
-		s.noError(errOf(g.Customers().Erase(ctx, s.alice.ID)))
+		s.noError(errOf(g.CustomerManager().Erase(ctx, s.alice.ID)))
 		s.errorIs(errOf(os.Stat(folder)), os.ErrNotExist)
 		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, "annabella"), "")
 	})
@@ -422,31 +422,31 @@ func TestGateToleratesCorruptCustomerRows(t *testing.T) {
 			holder := string(s.alice.ID)
 			return errors.Join(tx.Put("m/"+holder, []byte{0xff}), tx.Put("q/"+holder+"/2020-01", []byte{0xff}))
 		}))
-		s.noError(g.Customers().ForEachCustomer(ctx, "", func(gate.Customer) error { return nil }))
+		s.noError(g.CustomerManager().ForEachCustomer(ctx, "", func(gate.Customer) error { return nil }))
 
 		// Bob's erase is replayed after a rollback.
 		rollBack := s.snapshot()
-		s.noError(errOf(g.Customers().Erase(ctx, bob.ID)))
+		s.noError(errOf(g.CustomerManager().Erase(ctx, bob.ID)))
 		rollBack(withReconnect)
 		s.checkForRollback()
-		s.wantReason(vault.NotFound, errOf(g.Customers().Get(ctx, bob.ID)))
+		s.wantReason(vault.NotFound, errOf(g.CustomerManager().Get(ctx, bob.ID)))
 		s.noError(s.put("b", "b"))
 	})
 }
 
 // invitations returns the gate's invitations, oldest first.
 func (s *scene) invitations() (all []gate.Invitation) {
-	s.noError(s.vault.Gate.Customers().EachInvitation(s.Context(), func(i gate.Invitation) error {
+	s.noError(s.vault.Gate.CustomerManager().EachInvitation(s.Context(), func(i gate.Invitation) error {
 		all = append(all, i)
 		return nil
 	}))
-	slices.SortFunc(all, gate.Invitation.Compare)
+	slices.SortFunc(all, gate.Invitation.CompareByCreationTime)
 	return all
 }
 
 // inviteFor creates an invitation that is valid for the given duration, and returns its code.
 func (s *scene) inviteFor(valid time.Duration) string {
-	code, _, err := s.vault.Gate.Customers().Invite(s.Context(), valid, gate.Profile{})
+	code, _, err := s.vault.Gate.CustomerManager().Invite(s.Context(), valid, gate.Profile{})
 	s.noError(err)
 	return code
 }

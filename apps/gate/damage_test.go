@@ -161,7 +161,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-cut:size")
 
 		// The integrity check also finds the change in the large file.
-		s.noError(s.vault.Gate.CheckIntegrity(ctx))
+		s.noError(s.vault.Gate.CheckIntegrityOfAllFiles(ctx))
 		s.equal("damaged files", s.damagedFiles(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
 		s.wantReason(vault.Damaged, errOf(s.holder().Get(ctx, s.path, "large-changed")))
 		s.equal("gone is marked as damaged", s.item("gone").Damaged, true)
@@ -173,7 +173,7 @@ func TestDamagedFileIsReportedByName(t *testing.T) {
 		s.noError(s.put("changed", "39"))
 		s.equal("damaged", s.item("changed").Damaged, false)
 		s.noError(s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
-		s.noError(s.vault.Gate.CheckIntegrity(ctx))
+		s.noError(s.vault.Gate.CheckIntegrityOfAllFiles(ctx))
 		s.equal("damaged files", s.damagedFiles(), "grown:size large-cut:size changed:digest") // the file "changed" is in the trash
 		s.equal("content is intact", must(s.get(shop, "large-changed")) == large, true)
 		s.equal("damaged files", int(s.vault.Gate.DamagedFileCount()), 3)

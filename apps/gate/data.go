@@ -40,7 +40,7 @@ type dataHandlers struct {
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	b, err := h.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
-	name, isGrant := b.Grant()
+	name, isGrant := b.GrantName()
 	switch {
 	case reading && errors.Is(err, grants.ErrNoToken):
 		return h.readOpen(c, route)
@@ -124,7 +124,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return writable()
 	})
 	err = h.backend.Write(w, c.r, at, body)
-	return body.UnderlyingError(w.result(err))
+	return body.PreferReadError(w.result(err))
 }
 
 // readDeleted handles GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its folder has moved to another
@@ -198,7 +198,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.SetAccessChecks(h.access.NewReauthorizationFuncs(c.r.Context(), a))
+	w.SetAccessChecks(h.access.ChecksForLongTransfer(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
 		return w.result(files.ServeOnlyGrantedShapes(w, c.r, h.backend, at, p))
 	}

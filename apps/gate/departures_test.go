@@ -93,7 +93,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 
 				// Alice is the only customer.
 				var bills []string
-				s.noError(s.vault.Gate.Customers().ForEachCustomer(t.Context(), "", func(c gate.Customer) error {
+				s.noError(s.vault.Gate.CustomerManager().ForEachCustomer(t.Context(), "", func(c gate.Customer) error {
 					bills = append(bills, c.BillingStatusInMonth("2000-01"), c.BillingStatusInMonth("2000-02"), c.BillingStatusInMonth("2000-03"), c.BillingStatusInMonth("2000-04"))
 					s.equal("unchecked", c.Unchecked, name == "has an unreachable home")
 					return nil

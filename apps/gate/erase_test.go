@@ -81,7 +81,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 		})
 
 		g := s.vault.Gate
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 
 		// The scene's default customer acts as Bob, whose data must survive the erase.
 		bob := s.alice
@@ -114,7 +114,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 
 		s.World.SetLookupFault(s.alice.ID, nil)
 		s.ExpireCaches()
-		s.noError(g.CheckIntegrity(ctx))
+		s.noError(g.CheckIntegrityOfAllFiles(ctx))
 		s.noError(g.RunMaintenance(ctx))
 		s.noError(g.WriteBackup(ctx, &before, true))
 		s.noError(g.SetCustomerBlocked(ctx, s.alice.ID, true))
@@ -149,7 +149,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 			s.equal("traces on disk", filesWith(data, traces...), "")
 			s.equal("blobs", len(must(filepath.Glob(filepath.Join(data, "files/*/*")))), 1)
 			s.noError(errOf(s.shopSession(bobGrant).Get(ctx, bobPath, "a.txt")))
-			s.equal("bytes", must(s.vault.Gate.Customers().Get(ctx, bob.ID)).Bytes, int64(5))
+			s.equal("bytes", must(s.vault.Gate.CustomerManager().Get(ctx, bob.ID)).Bytes, int64(5))
 		}
 		isErased(data)
 
@@ -204,7 +204,7 @@ func TestSweepFinishesInterruptedErase(t *testing.T) {
 
 		// The erase fails halfway, because the upstream server is down.
 		down.Store(true)
-		s.wantReason(vault.UpstreamFailed, errOf(s.vault.Gate.Customers().Erase(ctx, s.alice.ID)))
+		s.wantReason(vault.UpstreamFailed, errOf(s.vault.Gate.CustomerManager().Erase(ctx, s.alice.ID)))
 		s.restart(func(*gate.Config) {})
 		s.equal("status", s.customer().Status, "erasing")
 		s.wantReason(vault.Blocked, s.put("b", "b"))
@@ -235,8 +235,8 @@ func TestPurgeDoesNotDeleteReassignedFolder(t *testing.T) {
 			return errors.Join(tx.Delete("p/accounts/1"), tx.Delete("h/"+string(s.alice.ID)+"/accounts/1"))
 		}))
 		s.noError(errOf(g.AssignFolder(ctx, bob.ID, "mail", "accounts/1")))
-		s.noError(g.Customers().PurgeTrash(ctx, s.alice.ID))
-		s.equal("places", must(g.Customers().Get(ctx, bob.ID)).Places, int64(1))
+		s.noError(g.CustomerManager().PurgeTrash(ctx, s.alice.ID))
+		s.equal("places", must(g.CustomerManager().Get(ctx, bob.ID)).Places, int64(1))
 	})
 }
 
@@ -246,10 +246,10 @@ func TestCompanyKeepsReceiptsWhenErasedAsCustomer(t *testing.T) {
 		ctx := t.Context()
 		deposited := s.giveGrant(nil)
 		s.noError(s.vault.Gate.AddUnverifiedFolder(ctx, s.shop.ID, "accounts/1"))
-		s.noError(errOf(s.vault.Gate.Customers().Erase(ctx, s.shop.ID)))
+		s.noError(errOf(s.vault.Gate.CustomerManager().Erase(ctx, s.shop.ID)))
 		s.noError(s.read(s.shopSession(deposited)))
 		s.equal("receipts", s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read")
-		s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.shop.ID)))
+		s.wantReason(vault.NotFound, errOf(s.vault.Gate.CustomerManager().Get(ctx, s.shop.ID)))
 	})
 }
 
@@ -264,7 +264,7 @@ func TestCompanyCanQueryGrantOfErasedCustomer(t *testing.T) {
 		successor := *live
 		successor.Aud = s.shop.ID // any other ID serves as the new provider
 		must(s.holder().Replace(ctx, moved.Name, &successor))
-		must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
+		must(s.vault.Gate.CustomerManager().Erase(ctx, s.alice.ID))
 
 		tokenError := func(by grant.Signer, g *grant.Grant) error {
 			return errOf(s.vault.Client().Token(ctx, by, vault.ScopeOf(g.Name)))

@@ -98,9 +98,9 @@ func exampleProvider(endpoint string, key jws.Signer) (_ registry.ID, _ *registr
 
 	country := rogue.New()
 	provider := country.Create(record)
-	country.Accredit(provider, registry.OrgActive, 1)
+	country.SetOrgStatus(provider, registry.OrgActive, 1)
 
 	node := rogue.NewNode()
-	node.SetHandler(country.Seal())
+	node.SetHandler(country.SealAndSnapshot())
 	return provider, record, fmt.Appendf(nil, "log %s %s\nquorum none\n", country.VerifierKey(), node.URL), node
 }

@@ -36,7 +36,7 @@ var ErrBucketInUse = ownership.ErrBucketInUse
 type RestoredJournal = backup.JournalReport
 
 // Invite issues one invitation without folders.
-func (cs *Customers) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
+func (cs *CustomerManager) Invite(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
 	results, err := cs.IssueInvitations(ctx, InvitationBatch{Valid: valid, Requests: []InvitationRequest{{Profile: profile}}})
 	if err != nil {
 		return "", Invitation{}, err
@@ -51,7 +51,7 @@ func (g *Gate) bearer(c *call) (tokens.BearerToken, error) {
 
 // ResumeIntegrityCheck runs the step that the background integrity check runs each minute.
 func (g *Gate) ResumeIntegrityCheck(ctx context.Context) error {
-	return damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).Resume(ctx)
+	return damage.NewBackgroundIntegrityCheck(g.damages, g.config.ScrubEvery, g.journal.ID()).ResumeOrStartIfDue(ctx)
 }
 
 // StopBackground stops the gate's background work, and resets the integrity check's progress. The gate keeps serving requests.
@@ -74,7 +74,7 @@ func (g *Gate) AddLegacyFolderRow(ctx context.Context, path string) error {
 
 // AddUnverifiedFolder adds a folder for any identifier, without verifying the passport, as releases up to 0.21.0 did.
 func (g *Gate) AddUnverifiedFolder(ctx context.Context, id registry.ID, folder string) error {
-	_, err := g.folders.Assign(ctx, id, "mail", folder)
+	_, err := g.folders.AssignFolder(ctx, id, "mail", folder)
 	return err
 }
 
@@ -135,7 +135,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				// Read the original's rows.
 				var row rows.Grant
 				var signed, accesses rows.RawValue
-				old, _ := b.Grant()
+				old, _ := b.GrantName()
 				t.Get(rows.PrefixGrant+string(old), &row)
 				t.Get(rows.PrefixGrantTexts+string(old), &signed)
 				t.Get(rows.PrefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
@@ -226,7 +226,7 @@ func EraseJournalLine(customer int) string {
 // lineOf stamps an entry with the current time, and formats it as a line of the journal.
 func lineOf(e journal.Entry) string {
 	e.Counter = time.Now().UnixMicro()
-	return fmt.Sprintf("\n%s %s ;\n", e, journal.Checksum(e.String()))
+	return fmt.Sprintf("\n%s %s ;\n", e, journal.LineChecksum(e.String()))
 }
 
 // OrphanName returns a new blob name that belongs to the passport, and that no row refers to.

@@ -64,7 +64,7 @@ type Gate struct {
 	damages     *damage.Tracker
 	upstream    files.UpstreamFolders
 	orphans     *files.OrphanFinder
-	customers   *Customers
+	customers   *CustomerManager
 	meter       *accounts.UsageMeter
 	folders     *folders.Service
 	feed        *grantfeed.Feed
@@ -135,7 +135,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 
 	// The marker file identifies the store that the gate used last. A different store is accepted only if it has all of the
 	// previous store's data.
-	marker, err := rollback.MarkerFileOf(j)
+	marker, err := rollback.ReadMarkerFileOfJournal(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
@@ -183,7 +183,7 @@ func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
 
-	ctx, cancel := context.WithTimeout(context.Background(), rollback.VerificationWaitTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), rollback.MaxWaitForRollbackCheck)
 	defer cancel()
 	if err := g.meter.Save(ctx); err != nil {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
@@ -211,8 +211,8 @@ func (g *Gate) RegistryLogLag() map[registry.Country]time.Duration { return g.pa
 // ResolverStats returns the per-country statistics of the gate's resolver.
 func (g *Gate) ResolverStats() map[registry.Country]resolver.CountryStats { return g.parties.Stats() }
 
-// KeyWarnings returns a warning if the gate cannot yet switch to the key from Config.ReloadKey.
-func (g *Gate) KeyWarnings() []string { return g.provider.KeyWarnings() }
+// KeyReloadWarnings returns a warning if the gate cannot yet switch to the key from Config.ReloadKey.
+func (g *Gate) KeyReloadWarnings() []string { return g.provider.KeyReloadWarnings() }
 
 // RotationKeysChangedRecently reports whether the provider's rotation keys have changed in the last 72 hours, which may indicate
 // a stolen key.

@@ -198,11 +198,11 @@ func TestGrantFeedIncludesChangesOnlyWhileGrantIsValid(t *testing.T) {
 		counts := s.counts()
 
 		// A change while the company is suspended is never counted.
-		s.shop.Accredit(registry.OrgSuspended, 1)
+		s.shop.PublishAccreditation(registry.OrgSuspended, 1)
 		s.ExpireCaches()
 		s.noError(s.put("address/current.ndjson", "hidden"))
 		s.noError(s.vault.Gate.CountChanges(t.Context()))
-		s.shop.Accredit(registry.OrgActive, 1)
+		s.shop.PublishAccreditation(registry.OrgActive, 1)
 		s.ExpireCaches()
 		s.equal("counts after the suspension", counts(), "[]")
 

@@ -110,7 +110,7 @@ func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) erro
 		return err
 	}
 
-	p, err := h.moves.ApplyStep(c.r.Context(), who.ResolvedRecord, id, request)
+	p, err := h.moves.ApplyMoveStep(c.r.Context(), who.ResolvedRecord, id, request)
 	if err != nil {
 		return err
 	}

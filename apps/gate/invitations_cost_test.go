@@ -79,7 +79,7 @@ func TestRepeatedInvitationBatchVerifiesOnlyNewAccounts(t *testing.T) {
 		s.run()
 		s.equal("requests of a rerun", s.requests.Load(), int64(0))
 
-		s.noError(s.vault.Gate.Customers().CancelInvitation(s.Context(), first[0].ID))
+		s.noError(s.vault.Gate.CustomerManager().CancelInvitation(s.Context(), first[0].ID))
 		s.equal("the cancelled account gets a code", s.run()[0].Code != "", true)
 		s.equal("requests for the root and its folder", s.requests.Load(), int64(2))
 	})
@@ -96,7 +96,7 @@ func TestRepeatedBatchDoesNotReissueCancelledInvitation(t *testing.T) {
 			server.ServeHTTP(w, r)
 		}))
 		earlier := s.inviteTo("1", "1")
-		duringCheck.Store(new(func() { s.noError(s.vault.Gate.Customers().CancelInvitation(s.Context(), earlier.ID)) }))
+		duringCheck.Store(new(func() { s.noError(s.vault.Gate.CustomerManager().CancelInvitation(s.Context(), earlier.ID)) }))
 
 		results := s.inviteList(requestFor("1", "missing"), requestFor("2", "2"))
 		s.equal("code for the unchecked folder", results[0].Code, "")

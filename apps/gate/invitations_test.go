@@ -45,7 +45,7 @@ func requestFor(account string, folders ...string) gate.InvitationRequest {
 // inviteList sends the requests as one batch, with a new run ID.
 func (s *scene) inviteList(requests ...gate.InvitationRequest) []gate.InvitationResult {
 	batch := gate.InvitationBatch{Requests: requests, Valid: day, Run: rows.RandomName()}
-	return must(s.vault.Gate.Customers().IssueInvitations(s.Context(), batch))
+	return must(s.vault.Gate.CustomerManager().IssueInvitations(s.Context(), batch))
 }
 
 func (s *scene) inviteTo(account string, folders ...string) gate.InvitationResult {
@@ -114,13 +114,13 @@ func TestFolderIsReleasedWhenItsInvitationEnds(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		cancelled := s.inviteTo("anna", "a/1")
 		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AssignFolder(t.Context(), s.alice.ID, "mail", "a")))
-		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), cancelled.ID))
+		s.noError(s.vault.Gate.CustomerManager().CancelInvitation(t.Context(), cancelled.ID))
 
 		expired := s.inviteTo("anna", "a/1")
 		s.AdvanceClock(day)
 		s.ExpireCaches()
 		valid := s.inviteTo("anna", "a/1")
-		s.noError(s.vault.Gate.Customers().CancelInvitation(t.Context(), expired.ID))
+		s.noError(s.vault.Gate.CustomerManager().CancelInvitation(t.Context(), expired.ID))
 		s.wantReason(vault.Conflict, s.inviteList(requestFor("bob", "a/1"))[0].Refusal)
 
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.alice, cancelled.Code)))
@@ -138,7 +138,7 @@ func TestRecoveringInvitationsDoesNotIssueNewCodes(t *testing.T) {
 		code := s.inviteList(issued)[0].Code
 
 		batch := gate.InvitationBatch{Requests: []gate.InvitationRequest{issued, lost}, Valid: day, Recover: true}
-		results := must(s.vault.Gate.Customers().IssueInvitations(t.Context(), batch))
+		results := must(s.vault.Gate.CustomerManager().IssueInvitations(t.Context(), batch))
 		s.equal("the issued code", results[0].Code, code)
 		s.equal("the other code", results[1].Code, "")
 		s.equal("invitations", len(s.invitations()), 1)
@@ -152,7 +152,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		folders := []string{"a/1", "anna@example.org"}
 		s := newFolderScene(t, folders...)
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 		s.noError(customers.UpdateProfile(t.Context(), s.alice.ID, func(p *gate.Profile) { p.Plan = "plus" }))
 		code := s.inviteTo("Anna Berg", folders...).Code
 
@@ -305,7 +305,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 
 	thief := s.NewPassport()
 	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
-	s.equal("the redemption in the backup", must(s.vault.Gate.Customers().InvitationRedeemer(ctx, early.ID)), s.alice.ID)
+	s.equal("the redemption in the backup", must(s.vault.Gate.CustomerManager().InvitationRedeemer(ctx, early.ID)), s.alice.ID)
 
 	if loss == "restore without journal" { // any code may have been used, so all must be reissued
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, open.Code)))

@@ -206,7 +206,7 @@ func TestGateLogsChangeOfProviderURLOrStatus(t *testing.T) {
 		s.vault.Endpoints = endpointsAt(newURL)
 		s.vault.PublishChanges()
 		expectOnce(`level=INFO msg="gate URL changed" issuer=` + newURL)
-		s.vault.Accredit(registry.OrgSuspended, 1)
+		s.vault.PublishAccreditation(registry.OrgSuspended, 1)
 		expectOnce(`level=INFO msg="provider status" provider=` + string(s.vault.ID) + " standing=suspended")
 	})
 }

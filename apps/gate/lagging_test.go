@@ -72,7 +72,7 @@ func TestGrantForNewEpochIsAcceptedDespiteCachedRecord(t *testing.T) {
 		s.vault.SetHandler(s.vault.Gate)
 
 		lagging := s.LaggingNodeFault(true)
-		s.shop.Accredit(registry.OrgActive, 2)
+		s.shop.PublishAccreditation(registry.OrgActive, 2)
 		content := s.draft()
 		content.Grantee.Epoch = 2
 		g := must(content.Sign(s.alice.Grant))

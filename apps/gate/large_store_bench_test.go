@@ -173,8 +173,8 @@ func BenchmarkOldGateErase(b *testing.B) {
 	for customer := range rounds {
 		for i, g := range gates {
 			cases[i].measure(func() {
-				must(g.Customers().Get(b.Context(), gate.CustomerID(customer)))
-				must(g.Customers().BeginErase(b.Context(), gate.CustomerID(customer)))
+				must(g.CustomerManager().Get(b.Context(), gate.CustomerID(customer)))
+				must(g.CustomerManager().BeginErase(b.Context(), gate.CustomerID(customer)))
 			})
 		}
 	}

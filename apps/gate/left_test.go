@@ -45,7 +45,7 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 			s.wantReason(grant.Revoked, errOf(s.shopSession(revoked).Token(ctx)))
 			s.wantReason(grant.Revoked, errOf(s.shopSession(listed).Token(ctx)))
 		}
-		must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
+		must(s.vault.Gate.CustomerManager().Erase(ctx, s.alice.ID))
 		check()
 
 		// A journal replay must reach the same result, although it does not query the registry.
@@ -67,7 +67,7 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 // removals lists the ways in which a provider can remove Alice's folder.
 var removals = map[string]func(*scene) error{
 	"place remove":   func(s *scene) error { return s.vault.Gate.RemoveFolder(s.Context(), s.path) },
-	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.Customers().Erase(s.Context(), s.alice.ID)) },
+	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.CustomerManager().Erase(s.Context(), s.alice.ID)) },
 }
 
 // whereabouts lists what Alice may have done before her folder is removed. Each entry has the error reason that the shop must get
@@ -134,7 +134,7 @@ func TestFolderRemovalNeedsRegistryOnlyForActiveGrants(t *testing.T) {
 func (s *scene) wantErasing(g *grant.Grant) {
 	s.Helper()
 	s.noError(s.vault.Gate.RunMaintenance(s.Context()))
-	c := must(s.vault.Gate.Customers().Get(s.Context(), s.alice.ID))
+	c := must(s.vault.Gate.CustomerManager().Get(s.Context(), s.alice.ID))
 	s.equal("status", c.Status, "erasing")
 	s.equal("files", c.Files, int64(0))
 	s.equal("bytes", c.Bytes+c.DeletedBytes, int64(0))
@@ -168,7 +168,7 @@ func TestEraseEndsGrantsAfterRegistryRecovers(t *testing.T) {
 
 					c.act(s.scene)
 					s.World.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
-					if done := must(s.vault.Gate.Customers().BeginErase(ctx, s.alice.ID)); done.GrantsPending == nil {
+					if done := must(s.vault.Gate.CustomerManager().BeginErase(ctx, s.alice.ID)); done.GrantsPending == nil {
 						t.Errorf("got %+v, want GrantsPending", done)
 					}
 					s.wantErasing(g)
@@ -189,7 +189,7 @@ func TestEraseEndsGrantsAfterRegistryRecovers(t *testing.T) {
 					s.AdvanceClock(time.Minute)
 					s.noError(s.vault.Gate.RunMaintenance(ctx))
 					s.wantReason(c.want, errOf(s.shopSession(g).Token(ctx)))
-					s.wantReason(vault.NotFound, errOf(s.vault.Gate.Customers().Get(ctx, s.alice.ID)))
+					s.wantReason(vault.NotFound, errOf(s.vault.Gate.CustomerManager().Get(ctx, s.alice.ID)))
 				})
 			})
 		}
@@ -242,7 +242,7 @@ func TestEraseFinishesDespiteInvalidRegistryProof(t *testing.T) {
 				c.fault(s)
 				s.ExpireCaches()
 
-				customers := s.vault.Gate.Customers()
+				customers := s.vault.Gate.CustomerManager()
 				s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 				s.wantReason(vault.NotFound, errOf(customers.Get(t.Context(), s.alice.ID)))
 				if err := errOf(s.shopSession(g).Token(t.Context())); err == nil || errors.Is(err, grant.Revoked) {

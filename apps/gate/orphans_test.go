@@ -62,7 +62,7 @@ func checkPurgeSurvivesRestore(s storeScene) {
 	s.noError(s.holder().Delete(ctx, s.path, "late"))
 	s.noError(s.put("overwritten", "new"))
 	s.noError(s.holder().DeletePlace(ctx, "place", place))
-	s.noError(s.vault.Gate.Customers().PurgeTrash(ctx, s.alice.ID))
+	s.noError(s.vault.Gate.CustomerManager().PurgeTrash(ctx, s.alice.ID))
 
 	// An upstream server has no trash, and its files are not in the backup.
 	if s.vault.Config.Blobs == nil {
@@ -117,9 +117,9 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.restore(backup, s.configWith(noRows))
 	g := s.vault.Gate
 	for _, id := range []registry.ID{s.alice.ID, carol.ID} {
-		s.equal("Erase found the customer", must(g.Customers().Erase(ctx, id)), true)
+		s.equal("Erase found the customer", must(g.CustomerManager().Erase(ctx, id)), true)
 	}
-	s.noError(g.CheckIntegrity(ctx))
+	s.noError(g.CheckIntegrityOfAllFiles(ctx))
 	s.noError(g.RunMaintenance(ctx))
 	s.equal("stored files", s.storedFiles(), "bob bob-later unknown")
 
@@ -141,7 +141,7 @@ func checkReplayedEraseRemovesOrphans(s storeScene) {
 	blobs := s.vault.Config.Blobs
 	s.noError(s.put("erased", "erased"))
 	answer, _ := s.send(s.holder(), "HEAD", s.path+"/erased", "")
-	must(s.vault.Gate.Customers().Erase(ctx, s.alice.ID))
+	must(s.vault.Gate.CustomerManager().Erase(ctx, s.alice.ID))
 	s.ExpireCaches()
 	s.addFolderWithFile(s.alice, "again")
 	if blobs != nil {

@@ -159,7 +159,7 @@ func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 		s.noError(s.restoreInto(backup, c))
 		s.start(c)
 
-		if done := must(s.vault.Gate.Customers().BeginErase(t.Context(), s.alice.ID)); done.DeletionBlocked == nil {
+		if done := must(s.vault.Gate.CustomerManager().BeginErase(t.Context(), s.alice.ID)); done.DeletionBlocked == nil {
 			t.Errorf("BeginErase at a copy: got %+v, want DeletionBlocked to be set", done)
 		}
 		time.Sleep(2 * time.Minute)
@@ -252,9 +252,9 @@ func TestRestoreSkipsErasedFiles(t *testing.T) {
 		s.noError(g.MarkErasing(ctx, erasing.ID))
 		backup := s.backup(true)
 
-		must(g.Customers().Erase(ctx, erased.ID))
+		must(g.CustomerManager().Erase(ctx, erased.ID))
 		s.noError(s.holder().Delete(ctx, s.path, "purged"))
-		s.noError(g.Customers().PurgeTrash(ctx, s.alice.ID))
+		s.noError(g.CustomerManager().PurgeTrash(ctx, s.alice.ID))
 		s.noError(g.RemoveFile(ctx, s.path+"/removed"))
 
 		s.vault.Config = s.configWith(noStores)

@@ -107,7 +107,7 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 		g := s.giveGrant(nil)
 		restore := backUp()
 		s.AdvanceClock(time.Minute)
-		s.shop.Accredit(registry.OrgSuspended, 1)
+		s.shop.PublishAccreditation(registry.OrgSuspended, 1)
 		s.ExpireCaches()
 		s.wantReason(grant.GranteeInactive, s.read(s.shopSession(g)))
 		restore()
@@ -118,7 +118,7 @@ func TestCompanySuspensionSurvivesRegistryRestore(t *testing.T) {
 		s.wantReason(grant.Unverifiable, s.read(s.shopSession(g)))
 
 		// A new accreditation lifts the suspension.
-		s.shop.Accredit(registry.OrgActive, 1)
+		s.shop.PublishAccreditation(registry.OrgActive, 1)
 		s.ExpireCaches()
 		s.noError(s.read(s.shopSession(g)))
 	})
@@ -130,7 +130,7 @@ func TestReadsContinueWhileRestoredRegistryTimesOut(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewWithRestorableRegistry(t)
 		s := sceneIn(w, func(c *gate.Config) {
-			c.Trust = must(resolver.Pinned([]byte(w.TrustFile), w.Node, w.AddNode(), w.AddNode()))
+			c.Trust = must(resolver.Pinned([]byte(w.TrustFile), w.Node, w.StartRegistryNode(), w.StartRegistryNode()))
 			c.Resolver.Timeout = 0 // the gate's defaults
 		})
 		g := s.giveGrant(nil)

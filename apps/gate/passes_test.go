@@ -101,7 +101,7 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 			return n
 		}
 		list := func() {
-			s.noError(s.vault.Gate.Customers().ForEachCustomer(t.Context(), "", func(gate.Customer) error { return nil }))
+			s.noError(s.vault.Gate.CustomerManager().ForEachCustomer(t.Context(), "", func(gate.Customer) error { return nil }))
 		}
 
 		list()
@@ -128,7 +128,7 @@ func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 2500
 		s, counter := countedScene(t)
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 		s.noError(s.vault.Gate.AddCustomers(t.Context(), n, 0, nil))
 
 		var lookups atomic.Int64
@@ -191,7 +191,7 @@ func TestInvitationListIsPaginated(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 4500
 		s, counter := countedScene(t)
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 		s.addEarlierInvitations(n)
 
 		counter.reset()
@@ -218,7 +218,7 @@ func TestCancellingInvitationReadsOnlyOneRow(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, counter := countedScene(t)
 		ctx := t.Context()
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 		s.addEarlierInvitations(30)
 		_, invitation := s.invite(gate.Profile{})
 

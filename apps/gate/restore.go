@@ -12,7 +12,7 @@ import (
 
 // The options and the result of a restore or a migration.
 type (
-	RestoreOptions = backup.Options
+	RestoreOptions = backup.RestoreOptions
 	RestoreResult  = backup.Result
 )
 
@@ -50,7 +50,7 @@ func Restore(ctx context.Context, backupFile io.Reader, emptyStore storage.Rows,
 // than the gate's last write.
 func MigrateFromBackup(ctx context.Context, backupFile io.Reader, emptyStore storage.Rows, blobs storage.Blobs,
 	journalPath string) (RestoreResult, error) {
-	return backup.Migrate(ctx, backupFile, emptyStore, blobs, journalPath)
+	return backup.MigrateFromBackup(ctx, backupFile, emptyStore, blobs, journalPath)
 }
 
 // ReadBackupProviderID reads a backup's header, and returns the provider whose gate made the backup.

@@ -91,12 +91,12 @@ func (rt *router) route(c *call) error {
 	// The gate takes its own URL and key id from the provider's registry record. If it does not know them yet, fetch the record
 	// now.
 	if rt.provider.Identity() == nil {
-		if err := rt.provider.RequireIdentity(c.r.Context()); err != nil {
+		if err := rt.provider.RequireKnownIdentity(c.r.Context()); err != nil {
 			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
 				RetryAfter: 5 * time.Second, Cause: cause.FromFormatArgs(err)}
 		}
 	}
-	c.issuer = rt.issuers.ForRequest(c.r)
+	c.issuer = rt.issuers.IssuerForRequest(c.r)
 
 	route, insideVault := strings.CutPrefix(c.r.URL.Path, c.issuer.Base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")

@@ -182,7 +182,7 @@ func TestReloadedKeyIsNotUsedUntilRegistered(t *testing.T) {
 			t.Helper()
 			s.ExpireCaches()
 			s.noError(must(s.holder().Revoke(t.Context(), s.giveGrant(nil).Name)).Verify(&s.vault.Record.Record))
-			s.equal("warnings", len(s.vault.Gate.KeyWarnings()), warnings)
+			s.equal("warnings", len(s.vault.Gate.KeyReloadWarnings()), warnings)
 		}
 
 		inFile.Store(new(jws.Signer(must(jws.GenerateKey(jws.Ed25519)))))

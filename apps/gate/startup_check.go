@@ -150,7 +150,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		}
 
 		if storeRow.Secret == nil {
-			storeRow.Secret = rows.NewSecret()
+			storeRow.Secret = rows.NewTokenSecret()
 			t.Put(rows.KeyGate, storeRow)
 			// Owning a restored store does not let this gate delete files: the row at rows.KeyCopy still forbids deletions at all
 			// gates.
@@ -199,7 +199,7 @@ func checkStoreRow(storeRow rows.StoreInfo, c Config) error {
 }
 
 // lostStore returns the check that compares the store with the marker file of the gate's last run.
-func lostStore(marker rollback.MarkerFile) lossCheck {
+func lostStore(marker rollback.LastRunMarker) lossCheck {
 	return func(ctx context.Context, s rows.Store, c Config) (*rollback.MissingData, error) {
 		storeRow := rows.StoreInfo{Format: rows.FormatNewest, Provider: c.Provider}
 		used, err := s.Read(ctx, rows.KeyGate, &storeRow)
@@ -309,7 +309,7 @@ func sampleFiles(ctx context.Context, s rows.Store, fn func(rows.File) error) er
 
 	scanned := 0
 	probes := 0
-	return rows.IgnoreStopIteration(rows.EachUndamaged(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
+	return rows.IgnoreStopIteration(rows.ForEachUndamagedRow(ctx, s, rows.PrefixFile, func(route string, f rows.File) error {
 		scanned++
 		// Limit the scan. After the operator has accepted a loss, the code below may skip every row.
 		if scanned > maxProbes*rows.PageSize {

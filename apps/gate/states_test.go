@@ -135,20 +135,20 @@ var states = []struct {
 	{"customer blocked", func(s *scene) { s.noError(s.vault.Gate.SetCustomerBlocked(s.Context(), s.alice.ID, true)) },
 		grantRefused(grant.StrandGone).and(outcomes{deposit: vault.Blocked, folder: vault.Blocked})},
 
-	{"provider suspended", func(s *scene) { s.vault.Accredit(registry.OrgSuspended, 1) },
+	{"provider suspended", func(s *scene) { s.vault.PublishAccreditation(registry.OrgSuspended, 1) },
 		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
-	{"provider revoked", func(s *scene) { s.vault.Accredit(registry.OrgRevoked, 1) },
+	{"provider revoked", func(s *scene) { s.vault.PublishAccreditation(registry.OrgRevoked, 1) },
 		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 	{"provider deactivated", func(s *scene) { s.vault.Deactivate() },
 		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 	{"provider's key retired", func(s *scene) { s.retire(s.vault.Record, 0, 0) },
 		grantRefused(grant.ProviderInactive).and(outcomes{folder: grant.ProviderInactive})},
 
-	{"grantee suspended", func(s *scene) { s.shop.Accredit(registry.OrgSuspended, 1) }, grantRefused(grant.GranteeInactive)},
-	{"grantee revoked", func(s *scene) { s.shop.Accredit(registry.OrgRevoked, 1) }, grantRefused(grant.GranteeInactive)},
+	{"grantee suspended", func(s *scene) { s.shop.PublishAccreditation(registry.OrgSuspended, 1) }, grantRefused(grant.GranteeInactive)},
+	{"grantee revoked", func(s *scene) { s.shop.PublishAccreditation(registry.OrgRevoked, 1) }, grantRefused(grant.GranteeInactive)},
 	{"grantee deactivated", func(s *scene) { s.shop.Deactivate() }, grantRefused(grant.GranteeInactive).and(outcomes{token: unauthorised})},
 	// A new epoch of accreditation (2 instead of 1) means that the company has a new owner.
-	{"grantee sold", func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) }, grantRefused(grant.EpochChanged)},
+	{"grantee sold", func(s *scene) { s.shop.PublishAccreditation(registry.OrgActive, 2) }, grantRefused(grant.EpochChanged)},
 	{"grantee has changed its use", func(s *scene) {
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, gatetest.Health)
 		s.shop.PublishChanges()

@@ -98,7 +98,7 @@ func checkMoveAndErasure(s *scene) {
 	s.noError(holder.DeleteMoved(ctx, "moving", path, names[:1], vault.CopiedAll))
 
 	s.ExpireCaches()
-	must(s.vault.Gate.Customers().Erase(ctx, bob.ID))
+	must(s.vault.Gate.CustomerManager().Erase(ctx, bob.ID))
 	s.equal("the erased folder exists", must(s.vault.Config.Upstream.HasFolder(ctx, path)), false)
 }
 

@@ -46,7 +46,7 @@ func (h *handlers) parseTokenRequest(c *call) (tokens.Request, error) {
 	}
 
 	scope := vault.Scope(strings.TrimSpace(form.Get("scope")))
-	_, isGrant := tokens.BearerToken{Scope: scope}.Grant()
+	_, isGrant := tokens.BearerToken{Scope: scope}.GrantName()
 	switch {
 	case form.Get("grant_type") == "":
 		return tokens.Request{}, grant.Errorf(vault.Invalid, "grant_type is missing: expected client_credentials")

@@ -335,7 +335,7 @@ func checkMoveIsRefused(s *scene, mistake string) {
 
 func checkEraseNamesRemains(s *scene, server *contractServer) {
 	ctx := s.Context()
-	customers := s.vault.Gate.Customers()
+	customers := s.vault.Gate.CustomerManager()
 	for run := range 2 {
 		_, err := customers.BeginErase(ctx, s.alice.ID)
 		if run > 0 && err == nil { // the quick upstream test passed, which is enough to trust an empty listing
@@ -343,14 +343,14 @@ func checkEraseNamesRemains(s *scene, server *contractServer) {
 			s.equal("files after the erase", server.count("/s/"), 0)
 			return
 		}
-		s.errorIs(err, gate.ErrFilesMayRemain)
+		s.errorIs(err, gate.ErrFilesMayRemainUpstream)
 		s.contains(err.Error(), " under "+s.path+"/, because ")
 		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, string(s.alice.ID)), "")
 		customers = s.restart(func(*gate.Config) {})
 	}
 
 	server.with(func() { clear(server.files) })
-	s.equal("confirmed folders", fmt.Sprint(must(customers.ConfirmFoldersDeleted(ctx, s.alice.ID))), "["+s.path+"/]")
+	s.equal("confirmed folders", fmt.Sprint(must(customers.ConfirmUpstreamFoldersDeleted(ctx, s.alice.ID))), "["+s.path+"/]")
 	s.noError(errOf(customers.Erase(ctx, s.alice.ID)))
 	s.equal("rows of the folder", rowsWith(s.vault.Config.Rows, s.path+"/"), "")
 }
@@ -365,7 +365,7 @@ func TestMoveDeletesUpstreamFilesOneByOne(t *testing.T) {
 		s.equal("deletions", len(deletions), aliceFiles(""))
 		s.equal("a folder was deleted", slices.ContainsFunc(deletions, func(r string) bool { return strings.HasSuffix(r, "/") }), false)
 
-		s.noError(errOf(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID)))
+		s.noError(errOf(s.vault.Gate.CustomerManager().Erase(t.Context(), s.alice.ID)))
 		s.equal("tests", strings.Count(strings.Join(server.log, "\n"), "/many/1000"), 1)
 	})
 }
@@ -487,9 +487,9 @@ func TestMoveSucceedsDespiteUpstreamRateLimit(t *testing.T) {
 func TestEraseRetrySucceedsAfterUpstreamIsRepaired(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, keepsFiles, true)
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 		s.wantReason(vault.UpstreamFailed, s.holder().Delete(t.Context(), s.path, "a.txt"))
-		s.errorIs(errOf(customers.Erase(t.Context(), s.alice.ID)), gate.ErrFilesMayRemain)
+		s.errorIs(errOf(customers.Erase(t.Context(), s.alice.ID)), gate.ErrFilesMayRemainUpstream)
 
 		server.with(func() { server.mistake = "" })
 		s.AdvanceClock(time.Minute)
@@ -501,22 +501,22 @@ func TestEraseRetrySucceedsAfterUpstreamIsRepaired(t *testing.T) {
 func TestGateServesFilesIfUpstreamCannotListFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newUpstreamScene(t, &contractServer{mistake: noFolders, files: map[string]string{}})
-		customers := s.vault.Gate.Customers()
+		customers := s.vault.Gate.CustomerManager()
 		s.noError(s.holder().Delete(t.Context(), s.path, "a.txt"))
 		s.noError(s.put("b.txt", "b"))
 		s.noError(s.put("2026/März.txt", "c"))
 		s.wantReason(vault.FilesRemain, s.holder().DeletePlace(t.Context(), "purchases", s.path))
 		s.noError(s.holder().DeletePlace(t.Context(), "purchases", s.path))
-		s.equal("folders confirmed before the erase", len(must(customers.ConfirmFoldersDeleted(t.Context(), s.alice.ID))), 0)
+		s.equal("folders confirmed before the erase", len(must(customers.ConfirmUpstreamFoldersDeleted(t.Context(), s.alice.ID))), 0)
 
 		_, err := customers.Erase(t.Context(), s.alice.ID)
-		s.errorIs(err, gate.ErrFilesMayRemain)
+		s.errorIs(err, gate.ErrFilesMayRemainUpstream)
 		s.contains(err.Error(), s.path+"/, because the upstream lists no folders")
 
 		// The folder cannot be assigned to another customer until the provider confirms that its files are deleted.
 		bob := s.NewPassport().ID
 		s.wantReason(vault.Conflict, errOf(s.vault.Gate.AssignFolder(t.Context(), bob, "purchases", s.path)))
-		must(customers.ConfirmFoldersDeleted(t.Context(), s.alice.ID))
+		must(customers.ConfirmUpstreamFoldersDeleted(t.Context(), s.alice.ID))
 		must(s.vault.Gate.AssignFolder(t.Context(), bob, "purchases", s.path))
 		s.noError(errOf(customers.Erase(t.Context(), s.alice.ID)))
 	})

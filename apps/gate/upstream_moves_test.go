@@ -41,7 +41,7 @@ func TestHarmlessUpstreamQuirksAreTolerated(t *testing.T) {
 					}
 				})
 				s.equal("copied files", must(s.moveAway()), 4)
-				s.noError(errOf(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID)))
+				s.noError(errOf(s.vault.Gate.CustomerManager().Erase(t.Context(), s.alice.ID)))
 				s.equal("files", server.count("/"), 0)
 			})
 		})

@@ -218,7 +218,7 @@ func TestFileRevisionIsHiddenFromCompanies(t *testing.T) {
 		s.equal("revision number", revision.Number, int64(1))
 		s.equal("series is stored", rowsWith(s.vault.Config.Rows, revision.Series) != "", true)
 		s.equal("revision for a company", s.revision(s.shopSession(s.giveGrant(nil)), "a.txt"), vault.Revision{})
-		must(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID))
+		must(s.vault.Gate.CustomerManager().Erase(t.Context(), s.alice.ID))
 		s.equal("remaining rows", rowsWith(s.vault.Config.Rows, revision.Series), "")
 	})
 }

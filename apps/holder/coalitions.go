@@ -28,8 +28,8 @@ type Coalitions struct {
 	consent     *GrantIssuer
 }
 
-// Fetch fetches and verifies the offer and the questions of a coalition.
-func (co *Coalitions) Fetch(ctx context.Context, coalitionID registry.ID) (*compare.CoalitionClient, error) {
+// FetchOfferAndQuestions fetches and verifies the offer and the questions of a coalition.
+func (co *Coalitions) FetchOfferAndQuestions(ctx context.Context, coalitionID registry.ID) (*compare.CoalitionClient, error) {
 	company, err := co.parties.party(ctx, coalitionID)
 	if err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.CoalitionClie
 	if missing != nil {
 		_, err = co.vaults.AddStrand(ctx, want, invitationCode)
 	} else {
-		_, err = co.edits.Edit(ctx, want.ID, func(s *registry.Strand) { s.Class = want.Class })
+		_, err = co.edits.EditStrand(ctx, want.ID, func(s *registry.Strand) { s.Class = want.Class })
 	}
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.CoalitionClient
 	}
 
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
-	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
+	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.HasEnded() })
 	isShared = slices.ContainsFunc(grants,
 		func(g *Grant) bool { return g.Status == vault.Live && c.IsGrantEligible(g.grant, co.device.now()) })
 	answer, _ := c.Questions.ParseAnswer(text) // nil if the file answers other questions

@@ -37,7 +37,7 @@ type depositNote struct {
 const inFlight = 15 * time.Minute
 
 func (ds *deposits) path(name string) string {
-	return walletdir.Path(ds.device.Wallet.Dir, "unanswered", name)
+	return walletdir.FilePath(ds.device.Wallet.Dir, "unanswered", name)
 }
 
 // clearNote deletes a grant's file in unanswered/, once the outcome of its upload is known. g may be nil.

@@ -21,12 +21,12 @@ type StrandEditor struct {
 	successors *GrantReplacer
 }
 
-// Edit changes the classes, tags or visibility of a strand. The edit callback receives the strand from the latest record, so that
+// EditStrand changes the classes, tags or visibility of a strand. The edit callback receives the strand from the latest record, so that
 // another device's recent changes are preserved.
 //
 // A grant keeps working if it covers all of the strand's new classes. A change of visibility ends the strand's open grants. If
 // such a grant also covers other strands, those strands stay open.
-func (ed *StrandEditor) Edit(ctx context.Context, strandID string, edit func(*registry.Strand)) (Strand, error) {
+func (ed *StrandEditor) EditStrand(ctx context.Context, strandID string, edit func(*registry.Strand)) (Strand, error) {
 	d, err := ed.record.strand(strandID)
 	if err != nil {
 		return Strand{}, err

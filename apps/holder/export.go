@@ -38,7 +38,7 @@ type copyNote struct {
 	Deleted map[string]time.Time `json:"deleted,omitempty"` // maps a fileKey to the time at which this device deleted the file
 }
 
-func copyNotePath(dir wallet.Dir) string { return walletdir.Path(dir, "copy.json") }
+func copyNotePath(dir wallet.Dir) string { return walletdir.FilePath(dir, "copy.json") }
 
 // LastExport returns the summary of the last copy that this device has exported, or nil.
 func LastExport(dir wallet.Dir) (*ExportSummary, error) {

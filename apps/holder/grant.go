@@ -59,8 +59,8 @@ type Grant struct {
 // expired reports whether the grant is known to have expired.
 func (g *Grant) expired(now time.Time) bool { return !g.opaque() && !now.Before(g.Expires) }
 
-// Ended reports whether the grant has ended permanently.
-func (g *Grant) Ended() bool {
+// HasEnded reports whether the grant has ended permanently.
+func (g *Grant) HasEnded() bool {
 	return g.end() != nil || lifecycle.IsFinalStatus(g.Status)
 }
 
@@ -88,7 +88,7 @@ func (g *Grant) atGate() bool {
 }
 
 // toRevoke reports whether revoking the grant would change anything.
-func (g *Grant) toRevoke() bool { return !g.Ended() || g.atGate() }
+func (g *Grant) toRevoke() bool { return !g.HasEnded() || g.atGate() }
 
 func (g *Grant) names(s registry.Strand) bool {
 	return g.Provider == s.Provider && (slices.Contains(g.grant.Paths, s.Path) || g.grant.LinksAlone() && s.ID == LinksStrand)
@@ -130,8 +130,8 @@ func (g *Grant) successorsIn(list []*Grant) (byName map[grant.Name]*Grant, succe
 	return byName, successors
 }
 
-// Lines returns a description of the grant for the user, as lines of text.
-func (g *Grant) Lines() []string {
+// DescriptionLines returns a description of the grant for the user, as lines of text.
+func (g *Grant) DescriptionLines() []string {
 	if g.unreadable {
 		return []string{fmt.Sprintf("Grant %s to %s, at %s", g.Name, g.Company, g.Vault),
 			"This wallet cannot read what it allows. A newer release may have signed it."}

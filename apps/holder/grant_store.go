@@ -100,7 +100,7 @@ func (st *grantStore) open() error {
 		return nil
 	}
 
-	entries, err := hostfs.ReadDir(walletdir.Path(st.device.Wallet.Dir, "grants"))
+	entries, err := hostfs.ReadDir(walletdir.FilePath(st.device.Wallet.Dir, "grants"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -109,7 +109,7 @@ func (st *grantStore) open() error {
 			continue
 		}
 
-		path := walletdir.Path(st.device.Wallet.Dir, "grants", entry.Name())
+		path := walletdir.FilePath(st.device.Wallet.Dir, "grants", entry.Name())
 		var file grantFile[endings]
 		if err := walletdir.ReadJSONStreaming(path, &file, &file.V); err != nil {
 			return err
@@ -159,7 +159,7 @@ func (st *grantStore) index(g *Grant) {
 }
 
 func (st *grantStore) path(g *Grant) string {
-	return walletdir.Path(st.device.Wallet.Dir, "grants", string(g.Name)+cmp.Or(g.suffix, ".json"))
+	return walletdir.FilePath(st.device.Wallet.Dir, "grants", string(g.Name)+cmp.Or(g.suffix, ".json"))
 }
 
 // loadReceipts loads all of a grant's saved receipts.

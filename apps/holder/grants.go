@@ -235,7 +235,7 @@ const heldEnded = "ended"
 // was suspended or sold. These lookups reveal the companies to the registry.
 func (gr *Grants) RefreshCompanyStatus(ctx context.Context, grants []*Grant) (lookupErrs error) {
 	for _, g := range grants {
-		if !g.Ended() && !g.grant.Open() && !g.unreadable {
+		if !g.HasEnded() && !g.grant.Open() && !g.unreadable {
 			_, err := gr.parties.party(ctx, g.Grantee)
 			lookupErrs = errors.Join(lookupErrs, err)
 			gr.assess(g)

@@ -31,7 +31,7 @@ type leftFile struct {
 	Places []registry.Strand `json:"places"`
 }
 
-func (fp *formerFolders) path() string { return walletdir.Path(fp.device.Wallet.Dir, "left.json") }
+func (fp *formerFolders) path() string { return walletdir.FilePath(fp.device.Wallet.Dir, "left.json") }
 
 // open loads left.json, and removes the folders that a recovery has put back in the passport.
 func (fp *formerFolders) open() error {

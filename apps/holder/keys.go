@@ -16,7 +16,7 @@ import (
 
 type keys struct{ rotation, grant, auth jws.PrivateKey }
 
-func (dev *Device) readKeys(n walletdir.KeyNames) (k keys, err error) {
+func (dev *Device) readKeys(n walletdir.DeviceKeyNames) (k keys, err error) {
 	for key, name := range map[*jws.PrivateKey]string{&k.rotation: n.Rotation, &k.grant: n.Grant, &k.auth: n.Auth} {
 		file, _ := dev.Wallet.Dir.KeyFile(name)
 		*key, err = dev.ReadKey(file)
@@ -46,7 +46,7 @@ func (k keys) list(r *registry.Record, past []registry.Accepted) error {
 }
 
 // newKeys creates a device's keys. If a key name is taken, it uses the next free one: grant, grant-2 and so on.
-func newKeys(dir wallet.Dir) (n walletdir.KeyNames, err error) {
+func newKeys(dir wallet.Dir) (n walletdir.DeviceKeyNames, err error) {
 	for name, use := range map[*string]string{&n.Rotation: "rotation", &n.Grant: "grant", &n.Auth: "auth"} {
 		algorithm := jws.Ed25519
 		if use == "grant" {

@@ -18,7 +18,7 @@ func TestRestoreIsSuggestedOnlyForMissingKeyFile(t *testing.T) {
 			return none, &fs.PathError{Op: "open", Path: path, Err: refusal}
 		}
 
-		_, err := dev.readKeys(walletdir.KeyNames{Rotation: "rotation", Grant: "grant", Auth: "auth"})
+		_, err := dev.readKeys(walletdir.DeviceKeyNames{Rotation: "rotation", Grant: "grant", Auth: "auth"})
 		if err == nil || strings.Contains(err.Error(), "restore") != wantAdvice {
 			t.Errorf("%v: got %v, want the advice to restore: %t", refusal, err, wantAdvice)
 		}

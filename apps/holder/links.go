@@ -148,8 +148,8 @@ func (ls *IdentityLinks) linksStrand(ctx context.Context, at IdentityLinkVaultOp
 	return err
 }
 
-// Add verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
-func (ls *IdentityLinks) Add(ctx context.Context, a *grant.Attestation, vaultOptions IdentityLinkVaultOptions) (*IdentityLink, error) {
+// VerifyAndStore verifies an attestation and stores it. It replaces an older link of the same kind from the same attestor.
+func (ls *IdentityLinks) VerifyAndStore(ctx context.Context, a *grant.Attestation, vaultOptions IdentityLinkVaultOptions) (*IdentityLink, error) {
 	l := ls.verify(ctx, a)
 	if l.refusal != nil {
 		return nil, l.refusal
@@ -227,7 +227,7 @@ func (ls *IdentityLinks) ObtainFromAttestor(ctx context.Context, attestorID regi
 			"because its kind or issuer is not the one you asked for: the attestor %s returned a %s link issued by %s",
 			p.Record.Name, a.Kind, a.Iss)
 	}
-	return ls.Add(ctx, a, storeAt)
+	return ls.VerifyAndStore(ctx, a, storeAt)
 }
 
 // Remove deletes an identity link. The nameOrKind argument is the link's name, or its kind if the holder has only one link of that

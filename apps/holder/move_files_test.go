@@ -72,7 +72,7 @@ func (m moveFixture) damage(in folder, name string) {
 	blob := strings.Trim(response.Header.Get("Etag"), `"`)
 
 	rogue.Must(0, m.gate.Config.Blobs.Delete(m.t.Context(), blob))
-	rogue.Must(0, m.gate.Gate.CheckIntegrity(m.t.Context()))
+	rogue.Must(0, m.gate.Gate.CheckIntegrityOfAllFiles(m.t.Context()))
 }
 
 // copyAndWant makes one copy attempt, and checks that the target's contents equal want, by file name.

@@ -188,7 +188,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 		}
 	}
 
-	rogue.Must(old.Gate.Customers().Erase(ctx, anna.ID))
+	rogue.Must(old.Gate.CustomerManager().Erase(ctx, anna.ID))
 	if left := server.repair(); len(left) > 0 {
 		t.Errorf("the erasure has left %q", left)
 	}

@@ -166,9 +166,9 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	return true, nil
 }
 
-// Debts checks the receipts of the grants that promise a payment or a discount, and returns what is owed. As with
+// CalculateDebts checks the receipts of the grants that promise a payment or a discount, and returns what is owed. As with
 // FetchAndVerify, the result is valid even if there is an error.
-func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Statement, errs error) {
+func (rc *Receipts) CalculateDebts(ctx context.Context, grants []*Grant) (_ debts.Statement, errs error) {
 	byVault := map[registry.ID][]*Grant{}
 	for _, g := range grants {
 		if g.grant.Consideration != nil {

@@ -27,7 +27,7 @@ type RecoverOptions struct {
 
 	// Choose decides which of the recent changes to undo. All changes older than the first undone change become final. Choose is
 	// not called if nothing can be undone.
-	Choose func([]UndoableChange) (UndoChoice, error)
+	Choose func([]UndoableChange) (ChangesToUndo, error)
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
@@ -35,8 +35,8 @@ type RecoverOptions struct {
 	NewSheet *PendingRecoverySheet
 }
 
-// UndoChoice is the holder's decision about which recent changes a recovery undoes.
-type UndoChoice struct {
+// ChangesToUndo is the holder's decision about which recent changes a recovery undoes.
+type ChangesToUndo struct {
 	From  registry.OpID // this change and all later ones are undone; "" keeps them all
 	Theft bool          // true if somebody else made the change From. All other devices then lose their keys.
 }
@@ -78,7 +78,7 @@ type Recovery struct {
 
 // Recover creates new keys for the wallet, adds them to the passport with one operation, and fetches the holder's strands. If
 // undoing changes brings strands back, it also restores their folders. It signs in at each vault, so that the vault stops
-// accepting the removed keys. Call Recovery.ReviewGrants next.
+// accepting the removed keys. Call Recovery.ReviewGrantsOfRemovedKeys next.
 func (dev *Device) Recover(ctx context.Context, options RecoverOptions) (*Passport, RecoverResult, error) {
 	if dev.Owner.Passport != "" && dev.Owner.Passport != options.Passport {
 		return nil, RecoverResult{}, advice.DirectoryInUse.Wrap(invalid("the wallet directory %s belongs to another passport, %s",
@@ -288,10 +288,10 @@ func changes(inv *walletdir.StrandInventory, able []registry.EffectiveOperation)
 	return list
 }
 
-// ReviewGrants handles the grants that a removed key has signed. If askHolder is true, the holder decides for each grant whether
+// ReviewGrantsOfRemovedKeys handles the grants that a removed key has signed. If askHolder is true, the holder decides for each grant whether
 // to reissue it with the same expiry, or to revoke it. If askHolder is false, the grants stay disabled, since a thief may have
-// signed any of them. ReviewGrants returns the grants that have not ended.
-func (re *Recovery) ReviewGrants(ctx context.Context, askHolder bool) ([]*Grant, error) {
+// signed any of them. ReviewGrantsOfRemovedKeys returns the grants that have not ended.
+func (re *Recovery) ReviewGrantsOfRemovedKeys(ctx context.Context, askHolder bool) ([]*Grant, error) {
 	all, unreached := re.grants.List(ctx)
 	var left []*Grant
 	for _, g := range all {
@@ -306,7 +306,7 @@ func (re *Recovery) ReviewGrants(ctx context.Context, askHolder bool) ([]*Grant,
 			}
 			g = next
 		}
-		if !g.Ended() {
+		if !g.HasEnded() {
 			left = append(left, g)
 		}
 	}
@@ -331,7 +331,7 @@ func (re *Recovery) CanReissue(g *Grant) bool {
 // reviewOne asks the holder about a grant that a removed key has signed. It returns the grant, or its successor if the
 // holder keeps it.
 func (re *Recovery) reviewOne(ctx context.Context, g *Grant) (*Grant, error) {
-	keep, err := re.device.Confirm(g.Lines(), "Did you give this grant, and do you keep it?")
+	keep, err := re.device.Confirm(g.DescriptionLines(), "Did you give this grant, and do you keep it?")
 	if err != nil {
 		return nil, err
 	}

@@ -64,7 +64,7 @@ func (rs *StrandRescuer) take(ctx context.Context, g *Grant, receipts []string) 
 // new vault.
 func (rs *StrandRescuer) choose(ctx context.Context, old []*Grant, moves []*move, o RescueOptions) (along []*Grant, _ error) {
 	carried := func(g *Grant) bool { return rs.successorAt(ctx, g, o.To) != nil }
-	named, err := find(old, nil, o.Grants, func(g *Grant) bool { return !g.Ended() || carried(g) })
+	named, err := find(old, nil, o.Grants, func(g *Grant) bool { return !g.HasEnded() || carried(g) })
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (rs *StrandRescuer) choose(ctx context.Context, old []*Grant, moves []*move
 		case yes && why != "":
 			return nil, registry.Errorf(registry.Conflict, "grant %s to %s cannot be transferred: %s", g.Name, g.Company, why)
 		case why == "" && o.Ask && len(o.Grants) == 0:
-			yes, err = rs.device.Confirm(g.Lines(),
+			yes, err = rs.device.Confirm(g.DescriptionLines(),
 				"You may have revoked this grant after the copy. Should it continue at the new vault?")
 		}
 		if err != nil {
@@ -95,7 +95,7 @@ func (rs *StrandRescuer) choose(ctx context.Context, old []*Grant, moves []*move
 // successorAt returns the grant's active successor at a provider, or nil.
 func (rs *StrandRescuer) successorAt(ctx context.Context, g *Grant, provider registry.ID) *Grant {
 	for _, next := range rs.grants.describe(ctx, onlyAt(provider, rs.store.successors[g.Name])) {
-		if !next.Ended() {
+		if !next.HasEnded() {
 			return next
 		}
 	}
@@ -105,7 +105,7 @@ func (rs *StrandRescuer) successorAt(ctx context.Context, g *Grant, provider reg
 // obstacle returns the reason why a grant cannot be reissued, or "".
 func (rs *StrandRescuer) obstacle(g *Grant, moves []*move) string {
 	switch before := rs.store.byName[g.Replaces]; {
-	case g.Ended(), g.unreadable:
+	case g.HasEnded(), g.unreadable:
 		return "it is " + g.Status
 	case len(rs.store.successors[g.Name]) > 0:
 		return "it has had a successor already"

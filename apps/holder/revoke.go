@@ -190,7 +190,7 @@ func (rv *GrantRevoker) endAtGate(ctx context.Context, g *Grant, end func(*vault
 
 	r, err := end(s)
 	if errors.Is(err, vault.NotFound) {
-		if g.Ended() {
+		if g.HasEnded() {
 			return nil
 		}
 		if g.unreadable {

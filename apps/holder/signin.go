@@ -36,7 +36,7 @@ func (cs *GrantIssuer) covering(ctx context.Context, r *grant.Request, company g
 
 	for _, g := range all {
 		switch {
-		case g.grant.Grantee != grant.Grantee{ID: r.Company, Epoch: company.Epoch} || g.Ended() || !cs.covers(ctx, g, r.Ask):
+		case g.grant.Grantee != grant.Grantee{ID: r.Company, Epoch: company.Epoch} || g.HasEnded() || !cs.covers(ctx, g, r.Ask):
 		case g.Status == lifecycle.Unknown || g.revoking:
 			unknown = unreached
 		case g.Status == vault.Live && (best == nil || better(g)):

@@ -104,7 +104,7 @@ func (cs *GrantIssuer) propose(r *grant.Request, covering *Grant) (names []strin
 func (cs *GrantIssuer) lastGrant(r *grant.Request) (last *Grant) {
 	for _, g := range cs.store.list {
 		samePurpose := g.Grantee == r.Company && g.grant.Purpose == r.Purpose
-		if !samePurpose || g.grant.LinksAlone() || g.Ended() {
+		if !samePurpose || g.grant.LinksAlone() || g.HasEnded() {
 			continue
 		}
 		if last == nil || g.Issued.After(last.Issued) {

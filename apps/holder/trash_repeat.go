@@ -27,7 +27,7 @@ type undeleteNote struct {
 // first checks whether an earlier attempt succeeded.
 func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder, sel UndeleteSelection,
 	chosen []TrashItem) ([]TrashItem, error) {
-	path := walletdir.Path(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")
+	path := walletdir.FilePath(tr.device.Wallet.Dir, "undeletes", fileKey(s, sel.File+"\n"+sel.Version)+".json")
 	var note undeleteNote
 	switch err := walletdir.ReadJSON(path, &note); {
 	case errors.Is(err, fs.ErrNotExist):

@@ -82,8 +82,8 @@ func NewCollector(source CompanySource, refreshInterval time.Duration, metrics p
 	return c
 }
 
-// Run collects until ctx is done. It calls publish with each new List, one call at a time.
-func (c *Collector) Run(ctx context.Context, publish func(List)) {
+// Run collects until ctx is done. It calls publish with each new ListResponse, one call at a time.
+func (c *Collector) Run(ctx context.Context, publish func(ListResponse)) {
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { c.publishChanges(ctx, publish) })

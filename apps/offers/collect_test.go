@@ -77,7 +77,7 @@ type fakeCountry struct {
 	suspended string // the domain of the suspended company, if any
 	down      bool   // listing the companies fails
 	untrusted bool   // the country is not trusted
-	list      List
+	list      ListResponse
 }
 
 func (w *fakeCountry) locked(f func()) {
@@ -149,17 +149,17 @@ func (w *fakeCountry) RoundTrip(r *http.Request) (*http.Response, error) {
 // listed offers.
 func startCollector(t *testing.T, w *fakeCountry) (expect func(after time.Duration, ids string)) {
 	c := NewCollector(w, time.Minute, prometheus.NewRegistry(), slog.New(slog.DiscardHandler))
-	go c.Run(t.Context(), func(l List) { w.locked(func() { w.list = l }) })
+	go c.Run(t.Context(), func(l ListResponse) { w.locked(func() { w.list = l }) })
 	return func(after time.Duration, want string) {
 		t.Helper()
 		time.Sleep(after)
 		synctest.Wait()
 		var ids []string
 		w.locked(func() {
-			for _, o := range must(ParseList(must(json.Marshal(w.list)), time.Time{})) {
+			for _, o := range must(ParseListResponse(must(json.Marshal(w.list)), time.Time{})) {
 				ids = append(ids, o.ID)
-				if o.Check(time.Now()) != nil {
-					t.Errorf("the list has %s: %v", o.ID, o.Check(time.Now()))
+				if o.Verify(time.Now()) != nil {
+					t.Errorf("the list has %s: %v", o.ID, o.Verify(time.Now()))
 				}
 			}
 		})
@@ -276,7 +276,7 @@ func TestOfferLimitAffectsLargestCompanyFirst(t *testing.T) {
 	}
 
 	// Each limit (3 offers, or 4,000 bytes) leaves room for 3 of the 21 offers. The company with only one offer must keep it.
-	for _, list := range []List{limited(all, 3, MaxListBytes), limited(all, MaxListedOffers, 4000)} {
+	for _, list := range []ListResponse{limited(all, 3, MaxListBytes), limited(all, MaxListedOffers, 4000)} {
 		if size := len(must(json.Marshal(list))); len(list.Companies) != 2 || list.Omitted != 18 || size > 4000 {
 			t.Errorf("got %d companies in %d bytes with %d offers omitted, want 2 in at most 4000 with 18 omitted", len(list.Companies), size, list.Omitted)
 		}

@@ -70,7 +70,7 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	defer unlock()
 
 	f := &File{Path: path}
-	write := outfile.Rewrite
+	write := outfile.ReplaceContent
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		write = func(path string, text []byte) error { return durable.Replace(path, text, 0o644) }
 	} else if f, err = ReadFile(path); err != nil {
@@ -88,8 +88,8 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	return f, write(path, []byte(text.String()))
 }
 
-// Lines returns the offers with their line numbers.
-func (f *File) Lines() (lines []grant.OfferLine) {
+// OffersWithLineNumbers returns the offers with their line numbers.
+func (f *File) OffersWithLineNumbers() (lines []grant.OfferLine) {
 	for i, l := range f.lines {
 		if l.offer != nil {
 			lines = append(lines, grant.OfferLine{Number: i + 1, Offer: l.offer})

@@ -1,5 +1,5 @@
 // Package offers delivers companies' offers to holders. FetchOffersFile downloads one company's offers. A Collector gathers all
-// companies' offers into a List, which the wallet host serves. Rank matches a List against the holder's tags and wishes, on the
+// companies' offers into a ListResponse, which the wallet host serves. Rank matches a ListResponse against the holder's tags and wishes, on the
 // holder's own machine. Start reading at list.go.
 package offers
 
@@ -21,8 +21,8 @@ const (
 	MaxListBytes    = 32 << 20 // before compression
 )
 
-// List is the response body of GET /v1/offers.
-type List struct {
+// ListResponse is the response body of GET /v1/offers.
+type ListResponse struct {
 	V         int       `json:"v"`
 	Companies []Company `json:"companies"`        // sorted by ID
 	Omitted   int       `json:"omitted,omitzero"` // number of valid offers dropped to fit the size limits
@@ -38,19 +38,19 @@ type Company struct {
 	Offers         []string                 `json:"offers"` // in the order of the company's file
 }
 
-// ListedOffer is an offer from a List. Its signature is unverified until Check is called.
+// ListedOffer is an offer from a ListResponse. Its signature is unverified until Check is called.
 type ListedOffer struct {
 	*grant.Offer
 	Party *grant.Party // the offering company, as reported by the wallet host
 }
 
-// Check verifies the offer against the company record that came with the List.
-func (l ListedOffer) Check(now time.Time) error { return l.Offer.Check(*l.Party, now) }
+// Verify verifies the offer against the company record that came with the ListResponse.
+func (l ListedOffer) Verify(now time.Time) error { return l.Offer.Check(*l.Party, now) }
 
-// ParseList returns the well-formed, unexpired offers in a List. It silently skips malformed offers, since they may use a later
+// ParseListResponse returns the well-formed, unexpired offers in a ListResponse. It silently skips malformed offers, since they may use a later
 // release's format. The error's kind is Invalid.
-func ParseList(body []byte, now time.Time) (offers []ListedOffer, _ error) {
-	var list List
+func ParseListResponse(body []byte, now time.Time) (offers []ListedOffer, _ error) {
+	var list ListResponse
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {
 		return nil, registry.Errorf(registry.Invalid, "the answer is not a list of offers: "+
 			"check that the URL is that of a server that hosts the browser wallet")

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// publishChanges publishes a new List whenever a company's offers change or an offer expires.
-func (c *Collector) publishChanges(ctx context.Context, publish func(List)) {
+// publishChanges publishes a new ListResponse whenever a company's offers change or an offer expires.
+func (c *Collector) publishChanges(ctx context.Context, publish func(ListResponse)) {
 	for {
 		began := time.Now()
 		companies, until := c.inForce(began)
@@ -65,12 +65,12 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 	return companies, slices.MinFunc(ends, time.Time.Compare)
 }
 
-// limited builds a List within the given limits on offers and bytes. It picks offers round-robin across companies, so the
+// limited builds a ListResponse within the given limits on offers and bytes. It picks offers round-robin across companies, so the
 // companies with the most offers are trimmed first.
-func limited(companies []Company, most, bytes int) List {
-	list := List{V: 1}
+func limited(companies []Company, most, bytes int) ListResponse {
+	list := ListResponse{V: 1}
 	taken := make([]int, len(companies))
-	bytes -= 100 // reserved for the List's own JSON members
+	bytes -= 100 // reserved for the ListResponse's own JSON members
 	for turn := range grant.MaxOffers {
 		for i, company := range companies {
 			if turn >= len(company.Offers) {

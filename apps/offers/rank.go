@@ -28,12 +28,12 @@ func (r RankedOffer) MatchesWishOrTag() bool { return len(r.Wishes)+len(r.Tags) 
 // Rank matches offers against the holder's tags and wishes, and sorts them by their value to the holder. See apps/DESIGN.md for
 // the rules. registry/client/js/matching.js implements the same ranking, and both are tested against testdata/vectors.json.
 func Rank(offers []ListedOffer, holderTags []string, wishes []Wish, today time.Time) []RankedOffer {
-	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Expired(today) })
+	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.IsExpired(today) })
 	holderTags = slices.Compact(slices.Sorted(slices.Values(holderTags)))
 	wished := make([][]string, len(wishes))
 	tagged := make([]string, len(holderTags))
 	for i, w := range wishes {
-		wished[i] = Keywords(w.Text)
+		wished[i] = ExtractKeywords(w.Text)
 	}
 	for i, tag := range holderTags {
 		tagged[i] = stem(tag)
@@ -48,7 +48,7 @@ func Rank(offers []ListedOffer, holderTags []string, wishes []Wish, today time.T
 			own = append(own, stem(tag))
 		}
 
-		words := Keywords(o.Title + " " + strings.Join(o.Tags, " "))
+		words := ExtractKeywords(o.Title + " " + strings.Join(o.Tags, " "))
 		for i, wish := range wished {
 			isTag := func(word string) bool { return slices.Contains(own, word) }
 			lacks := func(word string) bool { return !slices.Contains(words, word) }
@@ -104,9 +104,9 @@ var fillers = strings.Fields(`a an and for i in like my need new of on or some t
 	brauche das dem den der die ein eine einen einem fur ich im mein meine meinen mit mochte neue neuen neuer neues oder
 	suche und von zu`)
 
-// Keywords returns the words of text that are used for matching. It lower-cases them, strips accents and a plural "s", and drops
+// ExtractKeywords returns the words of text that are used for matching. It lower-cases them, strips accents and a plural "s", and drops
 // stop words.
-func Keywords(text string) (words []string) {
+func ExtractKeywords(text string) (words []string) {
 	plain := strings.Map(func(c rune) rune {
 		if unicode.IsMark(c) || c == '\'' || c == '’' {
 			return -1

@@ -37,7 +37,7 @@ func TestOfferRankingMatchesTestVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range vectors.Words {
-		if got := Keywords(text); !slices.Equal(got, want) {
+		if got := ExtractKeywords(text); !slices.Equal(got, want) {
 			t.Errorf("%s has the words %q, want %q", text, got, want)
 		}
 	}

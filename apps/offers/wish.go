@@ -21,8 +21,8 @@ type Wish struct {
 	Until string `json:"until,omitzero"` // the last day on which the wish applies, such as 2027-03-31
 }
 
-// Expired reports whether the wish's last day is before today.
-func (w Wish) Expired(today time.Time) bool {
+// IsExpired reports whether the wish's last day is before today.
+func (w Wish) IsExpired(today time.Time) bool {
 	return w.Until != "" && w.Until < today.Format(time.DateOnly)
 }
 
@@ -35,10 +35,10 @@ func NewWish(text, endDate string, today time.Time) (Wish, error) {
 		endDate = when
 	}
 
-	if len(Keywords(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWishLength {
+	if len(ExtractKeywords(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWishLength {
 		return w, registry.Errorf(registry.Invalid, "describe what you are looking for in at most %d characters", MaxWishLength)
 	}
-	if err := names.CheckText(w.Text); err != nil {
+	if err := names.CheckVisibleText(w.Text); err != nil {
 		return w, registry.Errorf(registry.Invalid, "the wish: %v", err)
 	}
 
@@ -50,7 +50,7 @@ func NewWish(text, endDate string, today time.Time) (Wish, error) {
 	case w.Until == "":
 		return w, registry.Errorf(registry.Invalid, "invalid end date %.40q: expected a day such as 2027-03-15, "+
 			"or a month such as March", endDate)
-	case w.Expired(today):
+	case w.IsExpired(today):
 		return w, registry.Errorf(registry.Invalid, "invalid end date %s: the date is in the past", w.Until)
 	}
 	return w, nil

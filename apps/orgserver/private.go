@@ -43,7 +43,7 @@ func (s *Server) openWithProbes(ctx context.Context, open OpenAppFunc) (*AppHook
 		})
 		probes := s.NewProbeHandler(readiness.Operator, nil, scrape)
 		probes.Checks = func() readiness.CheckList { return readiness.CheckList{readiness.Fail.Check("serving", starting)} }
-		_ = httpservice.ServeUntil(opening, httpservice.NewHTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
+		_ = httpservice.ServeUntilCancelled(opening, httpservice.NewHTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
 	})
 	return open(ctx, s)
 }
@@ -57,7 +57,7 @@ func (s *Server) listenPrivately(own *AppHooks) (bound server.Addresses, err err
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {
 		private := httpservice.NewHTTPServer(httpservice.NoStoreByDefault(s.NewProbeHandler(readiness.Operator, metrics, next)), s.Log)
-		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return httpservice.ServeUntil(ctx, private, l, 0, s.Log) })
+		own.Jobs = append(own.Jobs, func(ctx context.Context) error { return httpservice.ServeUntilCancelled(ctx, private, l, 0, s.Log) })
 		return private
 	}
 

@@ -59,7 +59,7 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 
 // checks returns the readiness checks for the cache, the trust file and the root zone. The "fault" argument is the readiness
 // level to report for a damaged cache (see server.Parts.FaultLevel).
-func (r *TrustedRegistries) checks(fault readiness.Level) readiness.CheckList {
+func (r *TrustedRegistries) checks(fault readiness.Severity) readiness.CheckList {
 	list := readiness.CheckList{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
 		readiness.Warn.NewCheckFromMessages("trust", r.File.Warnings()...),

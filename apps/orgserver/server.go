@@ -1,7 +1,7 @@
 // Package orgserver extends server.HTTP with the features that all organisations' servers share: a signing key, trusted
 // registries, an admin socket, a private monitoring address, and the well-known file that proves domain ownership.
 //
-// Start reading at [Server.Open]. A server that cannot work until its record lists its signing key uses [WithKeyVerification].
+// Start reading at [Server.Open]. A server that cannot work until its record lists its signing key uses [OpenAfterKeyIsVerified].
 package orgserver
 
 import (
@@ -27,7 +27,7 @@ const pathDomain = "/.well-known/dcann-organisation"
 // Server is an HTTP server that an organisation runs. Set its exported fields, then call Open.
 type Server struct {
 	*server.HTTP
-	Signer     grant.Signer // Signer.KeyID is empty unless the settings or WithKeyVerification provide it
+	Signer     grant.Signer // Signer.KeyID is empty unless the settings or OpenAfterKeyIsVerified provide it
 	Registries *TrustedRegistries
 	Clients    *limit.ClientIdentifier
 
@@ -36,14 +36,14 @@ type Server struct {
 	AdminSocket    string // the path of the admin socket, or ""
 	MonitorAddress string // the monitoring address as host:port, or ""
 
-	// Resolver is set by WithKeyVerification. It caches passports only in memory.
+	// Resolver is set by OpenAfterKeyIsVerified. It caches passports only in memory.
 	Resolver  *resolver.Resolver
 	resolving resolver.Options            // the options that Resolver was created with
 	traffic   *telemetry.TransportMetrics // measures the traffic of Resolver and of each outage-tolerant resolver
 }
 
 // AppHooks holds the handlers and hooks that an application adds to a Server. Public, Admin, Run, Checks and Close are required.
-// Describe is required too, unless the application uses WithKeyVerification.
+// Describe is required too, unless the application uses OpenAfterKeyIsVerified.
 type AppHooks struct {
 	server.Parts
 	Admin http.Handler // serves the admin socket: see package adminrpc
@@ -78,10 +78,10 @@ func (s *Server) Open(ctx context.Context, openApp OpenAppFunc) (*server.Parts, 
 	parts.HideDetails = true
 	parts.AnnouncesLater = true
 	parts.Checks = func() readiness.CheckList { return append(s.Registries.checks(own.FaultLevel), own.Checks()...) }
-	parts.Jobs = append(parts.Jobs, server.AsJob(s.watch))
+	parts.Jobs = append(parts.Jobs, server.JobThatCannotFail(s.watch))
 	if r := s.Registries; r.zone != nil {
 		follow := func(ctx context.Context) { r.zone.Run(ctx, r.ZoneRefresh, zonewatch.NewRefreshLogger(r.zone, s.Log)) }
-		parts.Jobs = append(parts.Jobs, server.AsJob(follow))
+		parts.Jobs = append(parts.Jobs, server.JobThatCannotFail(follow))
 	}
 
 	parts.Middleware = s.confirmDomain

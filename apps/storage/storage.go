@@ -79,7 +79,7 @@ type SingleProcessStore interface{ Exclusive() }
 
 // DeletedValueWiper is implemented by a Rows whose file retains deleted and replaced values until Wipe overwrites them.
 type DeletedValueWiper interface {
-	Wipe(ctx context.Context) error
+	WipeDeletedValues(ctx context.Context) error
 }
 
 // HealthChecker is implemented by a Rows or Blobs that can check the health of its server.
@@ -105,7 +105,7 @@ type Tx interface {
 	// after Lock see everything that the lock's earlier owners wrote. Updates that take several locks must all take them in the
 	// same order.
 	Lock(name string) error
-	// Put stores a copy of value, which may be empty. The key must pass CheckKey.
+	// Put stores a copy of value, which may be empty. The key must pass CheckKeyLength.
 	Put(key string, value []byte) error
 	// Delete removes a row. Deleting a missing row is not an error.
 	Delete(key string) error
@@ -143,8 +143,8 @@ type LocalBlobStore interface {
 	ID(ctx context.Context) (string, error)
 }
 
-// CheckKey returns an error unless key is 1 to MaxKeyLength bytes long.
-func CheckKey(key string) error {
+// CheckKeyLength returns an error unless key is 1 to MaxKeyLength bytes long.
+func CheckKeyLength(key string) error {
 	if len(key) == 0 || len(key) > MaxKeyLength {
 		return fmt.Errorf("the key of a row has %d bytes: it must have 1 to %d", len(key), MaxKeyLength)
 	}
@@ -174,5 +174,5 @@ func (NopStore) Close() error                                              { ret
 func (NopStore) Get(string) ([]byte, error)                                { return nil, ErrNotFound }
 func (NopStore) Scan(string, string, func(string, []byte) bool) error      { return nil }
 func (NopStore) Lock(string) error                                         { return nil }
-func (NopStore) Put(key string, _ []byte) error                            { return CheckKey(key) }
+func (NopStore) Put(key string, _ []byte) error                            { return CheckKeyLength(key) }
 func (NopStore) Delete(string) error                                       { return nil }

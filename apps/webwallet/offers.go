@@ -22,7 +22,7 @@ func (h *Server) RunOfferCollector(ctx context.Context, transport http.RoundTrip
 	offers.NewCollector(source, refreshInterval, h.resolver.MetricsRegisterer(), log).Run(ctx, h.publishOffers)
 }
 
-func (h *Server) publishOffers(list offers.List) {
+func (h *Server) publishOffers(list offers.ListResponse) {
 	text, _ := json.Marshal(list) // cannot fail: the list was decoded from JSON
 	h.offers.Store(newFile(offers.Path, mediaTypes[".json"], text))
 }

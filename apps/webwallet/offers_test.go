@@ -25,7 +25,7 @@ func TestHostServesOfferList(t *testing.T) {
 	}
 
 	company := offers.Company{Record: []byte("{}"), Offers: []string{strings.Repeat("x", 5000)}}
-	h.publishOffers(offers.List{V: 1, Companies: []offers.Company{company}})
+	h.publishOffers(offers.ListResponse{V: 1, Companies: []offers.Company{company}})
 	packed := get(h, LocalHostname+offers.Path, "Accept-Encoding", "gzip", "If-None-Match", empty.Header().Get("Etag"))
 	if packed.Code != 200 || packed.Header().Get("Content-Encoding") != "gzip" || packed.Body.Len() > 1000 {
 		t.Errorf("a new list: got %d with %d bytes, want 200 with at most 1000 bytes of gzip", packed.Code, packed.Body.Len())

@@ -75,19 +75,19 @@ type Auditor struct {
 
 // status is the state that an Auditor shares with its mirrors. Its fields are atomic, so it needs no lock.
 type status struct {
-	progress       atomic.Pointer[Progress]
+	progress       atomic.Pointer[AuditProgress]
 	timelineNumber atomic.Uint64 // timeline number of the registry's newest published log
 	settled        atomic.Bool   // true once every stored suspicion of a rule violation has been checked
 }
 
-// registryConfig is the part of Config that SetRegistry can replace.
+// registryConfig is the part of Config that SetTrustAndNodes can replace.
 type registryConfig struct {
 	trust *proof.Trust
 	nodes []*client.Client
 }
 
-// Progress describes how far the audit has got.
-type Progress struct {
+// AuditProgress describes how far the audit has got.
+type AuditProgress struct {
 	Origin   string    `json:"origin"`
 	Audited  int64     `json:"audited"`  // number of audited leaves
 	Size     int64     `json:"size"`     // size of the largest checkpoint
@@ -132,13 +132,13 @@ func New(c Config) *Auditor {
 	a := &Auditor{
 		config: c, fs: vfs.Default, closing: make(chan struct{}), lock: make(chan struct{}, 1), mirrors: map[string]*mirror{},
 	}
-	a.SetRegistry(c.Trust, c.Nodes)
-	a.status.progress.Store(new(Progress))
+	a.SetTrustAndNodes(c.Trust, c.Nodes)
+	a.status.progress.Store(new(AuditProgress))
 	return a
 }
 
-// SetRegistry replaces Config.Trust and Config.Nodes.
-func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
+// SetTrustAndNodes replaces Config.Trust and Config.Nodes.
+func (a *Auditor) SetTrustAndNodes(trust *proof.Trust, nodes []*client.Client) {
 	a.registry.Store(&registryConfig{trust, nodes})
 }
 
@@ -156,7 +156,7 @@ func (a *Auditor) Close() (err error) {
 }
 
 // Progress returns the progress of the latest audit. It is zero before the first.
-func (a *Auditor) Progress() Progress { return *a.status.progress.Load() }
+func (a *Auditor) Progress() AuditProgress { return *a.status.progress.Load() }
 
 // AuditPublishedCheckpoints fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It
 // returns the first MisbehaviourError whose Final field is set. If there is no such error, it returns the result for the newest

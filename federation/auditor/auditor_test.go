@@ -83,11 +83,11 @@ func (f *fixture) file(name string) string {
 func TestAuditResumesAfterRestart(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	early := f.Seal()
+	early := f.SealAndSnapshot()
 	f.expectAudit(early, nil, "")
 
 	f.AppendFillerLeaves(batchLeaves + 1000)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	withoutTile := func(tile string) http.HandlerFunc {
 		return func(out http.ResponseWriter, r *http.Request) {
 			if !strings.HasPrefix(r.URL.Path, "/tile/entries/"+tile) {
@@ -119,38 +119,38 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.Snapshot{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.Snapshot {
 			r.CopyMapFrom(earlier)
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		"was not deactivated": func(r, _ *rogue.Registry) rogue.Snapshot {
 			r.EraseAlice()
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		"final only after 72h": func(r, _ *rogue.Registry) rogue.Snapshot {
 			r.DeactivateAlice()
 			r.Skew = time.Minute
 			r.EraseAlice()
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		"under its old origin": func(r, _ *rogue.Registry) rogue.Snapshot {
 			r.TimelineNumber++
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		// These three are forks that are shorter than, as long as, and longer than the audited log of 607 leaves.
-		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.Snapshot { return earlier.Seal() },
+		"with the one of size 7": func(_, earlier *rogue.Registry) rogue.Snapshot { return earlier.SealAndSnapshot() },
 		"it has signed the roots": func(_, earlier *rogue.Registry) rogue.Snapshot {
 			earlier.AppendFillerLeaves(600)
-			return earlier.Seal()
+			return earlier.SealAndSnapshot()
 		},
 		"size 907 does not begin": func(_, earlier *rogue.Registry) rogue.Snapshot {
 			earlier.AppendFillerLeaves(900)
-			return earlier.Seal()
+			return earlier.SealAndSnapshot()
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			f := newFixture(t)
 			earlier := f.Fork()
 			f.AppendFillerLeaves(600)
-			honest := f.Seal()
+			honest := f.SealAndSnapshot()
 			f.expectAudit(honest, nil, "")
 
 			f.restart()
@@ -175,13 +175,13 @@ func TestUnsignedBadDataIsNotReportedAsMisbehaviour(t *testing.T) {
 	forged := f.Fork()
 	forged.EraseAlice()
 	f.UpdateAlice()
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	altered := v
-	altered.Leaves = forged.Seal().Leaves
+	altered.Leaves = forged.SealAndSnapshot().Leaves
 
 	// The node serves forged leaves, then a log with another key, then errors, and at last the honest log.
 	f.expectAudit(altered, registry.Unavailable, "do not fit")
-	f.expectAudit(rogue.New().Seal(), registry.Unverifiable, "trusted key")
+	f.expectAudit(rogue.New().SealAndSnapshot(), registry.Unverifiable, "trusted key")
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.WriteProblem(out, registry.Invalid) }), registry.Unavailable, "")
 	f.expectAudit(v, nil, "")
 
@@ -192,9 +192,9 @@ func TestUnsignedBadDataIsNotReportedAsMisbehaviour(t *testing.T) {
 	leaves := rogue.Must(os.ReadFile(f.file("leaves")))
 	leaves[merkle.LeafSize-1]++
 	mustSucceed(os.WriteFile(f.file("leaves"), leaves, 0o600))
-	f.expectAudit(f.Seal(), registry.Invalid, "damaged")
+	f.expectAudit(f.SealAndSnapshot(), registry.Invalid, "damaged")
 	mustSucceed(os.Remove(f.file(auditedFile)))
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 }
 
 // The audit reaches the end of the log even if the first of two nodes is faulty.
@@ -205,10 +205,10 @@ func TestAuditUsesAnotherNodeIfOneIsFaulty(t *testing.T) {
 	f.config.Nodes = []*client.Client{clientOf(bad), clientOf(f.node)}
 
 	// The faulty node lags, serves another registry, or responds with 404.
-	for _, badHandler := range []http.Handler{f.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
+	for _, badHandler := range []http.Handler{f.SealAndSnapshot(), rogue.New().SealAndSnapshot(), http.NotFoundHandler()} {
 		bad.SetHandler(badHandler)
 		f.restart()
-		v := f.Seal()
+		v := f.SealAndSnapshot()
 		f.expectAudit(v, nil, "")
 		if f.Progress().Audited != v.Size {
 			t.Errorf("got %+v, want size %d", f.Progress(), v.Size)
@@ -222,10 +222,10 @@ func TestAuditorUsesCachedPolicyIfRegistryWithholdsIt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.DeactivateAlice()
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.Skew = time.Minute
 	f.EraseAlice()
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 		if !strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
 			v.ServeHTTP(out, r)
@@ -238,11 +238,11 @@ func TestSealWithWrongTimeIsNotApproved(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.Skew = -10 * time.Minute
-	slow := f.Seal()
+	slow := f.SealAndSnapshot()
 	f.expectAudit(slow, registry.Unverifiable, "a clock is wrong")
 	f.Skew = 0
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.expectAudit(slow, registry.Unverifiable, "a clock is wrong")
 	f.Skew = 10 * time.Minute
-	f.expectAudit(f.Seal(), registry.Unverifiable, "a clock is wrong")
+	f.expectAudit(f.SealAndSnapshot(), registry.Unverifiable, "a clock is wrong")
 }

@@ -27,7 +27,7 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 	backup := f.Fork()
 	f.UpdateAlice()
 	f.AppendFillerLeaves(3 * tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 
 	leaves := rogue.Must(os.ReadFile(f.file(leavesFile)))
 	leaves[3*tileWidth*merkle.LeafSize-1]++
@@ -35,7 +35,7 @@ func TestAuditAfterRestoreFetchesOnlyChangedTiles(t *testing.T) {
 
 	f.continueFrom(backup)
 	f.AppendFillerLeaves(2 * tileWidth)
-	restored := f.Seal()
+	restored := f.SealAndSnapshot()
 
 	var mu sync.Mutex
 	var fetched []string
@@ -66,7 +66,7 @@ func TestAuditFetchesTilesConcurrentlyOnHighLatencyLink(t *testing.T) {
 		const roundTrip = 300 * time.Millisecond
 		r := rogue.New()
 		r.AppendFillerLeaves(40 * tileWidth)
-		view := r.Seal()
+		view := r.SealAndSnapshot()
 		trust := rogue.Must(proof.ParseLogs([]byte("log " + r.VerifierKey())))
 
 		// roundTrips audits a node that accepts only the given number of concurrent requests, and returns the number of round

@@ -48,7 +48,7 @@ func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context
 
 func (a *Auditor) errBusy() error { return errBusy(a.Progress()) }
 
-func errBusy(p Progress) error {
+func errBusy(p AuditProgress) error {
 	return registry.Errorf(registry.Unavailable, "the auditor has checked only %d of the log's %d entries: try again",
 		p.Audited, p.Size)
 }

@@ -40,7 +40,7 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 		f := newFixture(t)
 		fork := f.Fork()
 		f.AppendFillerLeaves(tileWidth)
-		before := f.Seal()
+		before := f.SealAndSnapshot()
 		f.expectAudit(before, nil, "")
 		log := f.captureLog()
 		f.missRotation()
@@ -49,7 +49,7 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 		after.Note = f.SignNote(before.Text())
 		if grown > 0 {
 			f.AppendFillerLeaves(grown)
-			after = f.Seal()
+			after = f.SealAndSnapshot()
 		}
 		f.expectAudit(after, nil, "")
 		if log.Len() > 0 {
@@ -57,7 +57,7 @@ func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 		}
 
 		fork.LogKey = f.LogKey
-		f.expectAudit(fork.Seal(), registry.Unverifiable, "has forked")
+		f.expectAudit(fork.SealAndSnapshot(), registry.Unverifiable, "has forked")
 	}
 }
 
@@ -67,10 +67,10 @@ func TestCorruptStoredCheckpointProducesNoEvidence(t *testing.T) {
 	t.Parallel()
 	for _, rotated := range []bool{false, true} {
 		f := newFixture(t)
-		audited := f.Seal()
+		audited := f.SealAndSnapshot()
 		f.expectAudit(audited, nil, "")
 		f.AppendFillerLeaves(10)
-		target := f.Seal()
+		target := f.SealAndSnapshot()
 		f.restart()
 		if rotated {
 			f.missRotation()
@@ -82,7 +82,7 @@ func TestCorruptStoredCheckpointProducesNoEvidence(t *testing.T) {
 		text = strings.Replace(text, audited.Note, strings.Replace(target.Note, target.Text(), damaged.Text(), 1), 1)
 		mustSucceed(os.WriteFile(f.file(auditedFile), []byte(text), 0o600))
 
-		f.expectAudit(f.Seal(), registry.Invalid, "damaged")
+		f.expectAudit(f.SealAndSnapshot(), registry.Invalid, "damaged")
 		f.expectNoEvidence()
 	}
 }
@@ -95,12 +95,12 @@ func TestForkIsRejectedEvenIfAuditorLacksOldKey(t *testing.T) {
 	formerKey := f.VerifierKey()
 	fork := f.Fork()
 	f.UpdateAlice()
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.missRotation()
 
 	fork.LogKey = f.LogKey
 	fork.AppendFillerLeaves(10)
-	forked := fork.Seal()
+	forked := fork.SealAndSnapshot()
 	f.expectAudit(forked, registry.Invalid, "add the former key")
 	f.expectNoEvidence()
 
@@ -124,7 +124,7 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	f := newFixture(t)
 	fork := f.Fork()
 	f.UpdateAlice()
-	honest := f.Seal()
+	honest := f.SealAndSnapshot()
 	f.node.SetHandler(honest)
 	rogue.Must(rogue.Must(f.openWitness()).AddCheckpoint(t.Context(), honest.WitnessRequest(0)))
 	audited := rogue.Must(os.ReadFile(f.file(auditedFile)))
@@ -139,7 +139,7 @@ func TestAuditorWithNewKeyStillDetectsFork(t *testing.T) {
 	}
 
 	fork.AppendFillerLeaves(10)
-	forked := fork.Seal()
+	forked := fork.SealAndSnapshot()
 	f.node.SetHandler(forked)
 	_, err := rogue.Must(f.openWitness()).AddCheckpoint(t.Context(), forked.WitnessRequest(0))
 	if found, ok := errors.AsType[*MisbehaviourError](err); !ok || !found.Final {

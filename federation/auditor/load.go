@@ -186,7 +186,7 @@ func (m *mirror) loadState(ctx context.Context) error {
 		m.setActivity(0)
 		return err
 	}
-	if err := m.state.LoadMap(ctx); err != nil {
+	if err := m.state.LoadMerkleMap(ctx); err != nil {
 		return err
 	}
 

@@ -17,7 +17,7 @@ type counts = map[registry.EntryType]int64
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Helper()
 	f.continueFrom(backup)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 }
 
 // continueFrom is like restore, but runs no audit.
@@ -40,7 +40,7 @@ func TestLostEntriesAreCountedAfterRestore(t *testing.T) {
 	// expectLoss audits the current log, restores backup, and checks the loss.
 	expectLoss := func(name string, backup *rogue.Registry, want counts) {
 		t.Helper()
-		f.expectAudit(f.Seal(), nil, "")
+		f.expectAudit(f.SealAndSnapshot(), nil, "")
 		former := f.Origin
 		f.restore(backup)
 

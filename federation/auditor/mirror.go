@@ -184,7 +184,7 @@ func (m *mirror) commit(s step) error {
 	if m.suspicion != nil {
 		head.Purpose = m.suspicion.id()
 	}
-	if err := m.state.Commit(s.update, head, s.pieces); err != nil {
+	if err := m.state.CommitUpdate(s.update, head, s.pieces); err != nil {
 		return err
 	}
 
@@ -202,7 +202,7 @@ func (m *mirror) setActivity(a MaintenanceTask) {
 // publishProgress updates the result of Auditor.Progress.
 func (m *mirror) publishProgress() {
 	head := m.state.LogPosition()
-	m.status.progress.Store(&Progress{
+	m.status.progress.Store(&AuditProgress{
 		Origin:    m.target.Origin,
 		Audited:   min(head.Size, m.audited.Size),
 		Size:      m.target.Size,

@@ -86,7 +86,7 @@ func (h *history) grow() {
 }
 
 func (h *history) audit() error {
-	h.node.SetHandler(h.Seal().WithLeaves(h.leaves))
+	h.node.SetHandler(h.SealAndSnapshot().WithLeaves(h.leaves))
 	return h.AuditPublishedCheckpoints(h.Context())
 }
 
@@ -218,7 +218,7 @@ func (h *history) restoreTo(size int) {
 	h.ledger = h.restored(size)
 	h.Registry = h.RestoreFromBackup(h.Registry)
 	h.config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + h.VerifierKey())))
-	h.SetRegistry(h.config.Trust, h.config.Nodes)
+	h.SetTrustAndNodes(h.config.Trust, h.config.Nodes)
 	h.seal()
 	h.grow()
 }

@@ -135,7 +135,7 @@ func (s source) rewind(ctx context.Context, m *mirror) error {
 	if err != nil {
 		return err
 	}
-	if err := m.state.LoadMap(ctx); err != nil {
+	if err := m.state.LoadMerkleMap(ctx); err != nil {
 		return err
 	}
 	if err := m.removeLost(ctx, formerLeaves, log); err != nil {

@@ -49,7 +49,7 @@ func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merk
 	if err != nil {
 		return err
 	}
-	return m.state.Commit(update, auditstore.LogPosition{Position: at, LogRoot: log.Root()}, nil)
+	return m.state.CommitUpdate(update, auditstore.LogPosition{Position: at, LogRoot: log.Root()}, nil)
 }
 
 // subjectSet holds the Merkle openings and audit states of some subjects in memory. It implements audit.Subjects.
@@ -124,7 +124,7 @@ func (m *mirror) storeSubjects(set subjectSet, head auditstore.LogPosition) erro
 			*opening = set[k].opening
 			*note = set[k].note
 		}
-		if err := m.state.Commit(update, head, nil); err != nil {
+		if err := m.state.CommitUpdate(update, head, nil); err != nil {
 			return err
 		}
 	}

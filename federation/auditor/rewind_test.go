@@ -30,12 +30,12 @@ func TestStateRewindContinuesAfterRequestIsCancelled(t *testing.T) {
 	backup := f.Fork()
 	f.DeactivateAlice()
 	f.AppendFillerLeaves(2 * tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 
 	f.Registry = f.RestoreFromBackup(backup)
-	f.SetRegistry(rogue.Must(proof.ParseLogs([]byte("log "+f.VerifierKey()))), f.config.Nodes)
+	f.SetTrustAndNodes(rogue.Must(proof.ParseLogs([]byte("log "+f.VerifierKey()))), f.config.Nodes)
 	f.UpdateAlice()
-	restored := f.Seal()
+	restored := f.SealAndSnapshot()
 
 	request, endRequest := context.WithCancel(t.Context())
 	f.node.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -82,14 +82,14 @@ func TestStateRewindRefetchesCorruptLeafFromRegistry(t *testing.T) {
 	f.AppendFillerLeaves(4 * tileWidth)
 	backup := f.Fork()
 	f.AppendFillerLeaves(tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 
 	const sharedBytes = 4 * tileWidth * merkle.LeafSize
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))[:sharedBytes]
 	f.damageLeaf(100)
 
 	f.continueFrom(backup)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	if !bytes.HasPrefix(rogue.Must(os.ReadFile(f.file(leavesFile))), intact) {
 		t.Error("the new log's file has the former log's damage")
 	}
@@ -107,11 +107,11 @@ func TestRewindFallsBackToFullAuditIfLeafIsCorrupt(t *testing.T) {
 	f.AppendFillerLeaves(4 * tileWidth)
 	backup := f.Fork()
 	f.AppendFillerLeaves(2 * tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.damageLeaf(5 * tileWidth)
 
 	f.continueFrom(backup)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	if !strings.Contains(log.String(), "auditing a restored log from its first entry") {
 		t.Errorf("the log has %q, want a message about the full audit", log)
 	}
@@ -133,7 +133,7 @@ func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 			// Make the auditor create the new log's files first, by serving the checkpoint but no tiles.
 			h.node.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == wire.PathCheckpoint {
-					h.Seal().WithLeaves(h.leaves).ServeHTTP(w, r)
+					h.SealAndSnapshot().WithLeaves(h.leaves).ServeHTTP(w, r)
 				}
 			})
 			if err := h.AuditPublishedCheckpoints(t.Context()); !errors.Is(err, registry.Unavailable) {
@@ -166,20 +166,20 @@ func TestRewindIsRetriedOnlyAfterTransientError(t *testing.T) {
 			f.AppendFillerLeaves(2 * tileWidth)
 			backup := f.Fork()
 			f.AppendFillerLeaves(10)
-			f.expectAudit(f.Seal(), nil, "")
+			f.expectAudit(f.SealAndSnapshot(), nil, "")
 			path := f.file(name)
 			f.continueFrom(backup)
 
 			mustSucceed(os.Rename(path, path+".away"))
 			mustSucceed(os.Symlink(path, path)) // even root cannot open a symlink loop
-			f.expectAudit(f.Seal(), syscall.ELOOP, path)
-			f.expectAudit(f.Seal(), syscall.ELOOP, "stop the auditor, and move")
+			f.expectAudit(f.SealAndSnapshot(), syscall.ELOOP, path)
+			f.expectAudit(f.SealAndSnapshot(), syscall.ELOOP, "stop the auditor, and move")
 
 			mustSucceed(os.Remove(path))
 			if returns {
 				mustSucceed(os.Rename(path+".away", path))
 			}
-			f.expectAudit(f.Seal(), nil, "")
+			f.expectAudit(f.SealAndSnapshot(), nil, "")
 			if returns && log.Len() > 0 {
 				t.Errorf("%s: the auditor has logged %q: want no audit from the first entry", name, log)
 			}
@@ -200,7 +200,7 @@ func TestTransientErrorIncludesNoAdvice(t *testing.T) {
 func TestFormerLogIsFoundEvenIfAnotherIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	other := filepath.Join(f.config.Data, strings.Repeat("0", len(wire.OriginHash(""))))
 	mustSucceed(os.Mkdir(other, 0o700))
 	mustSucceed(os.WriteFile(filepath.Join(other, auditedFile), []byte("damaged"), 0o600))

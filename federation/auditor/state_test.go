@@ -55,20 +55,20 @@ func TestStartupReplaysOnlyLeavesMissingFromState(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.restart()
 	older := copyTree(f.file(stateDir), t.TempDir())
 
 	f.UpdateAlice()
 	f.AppendFillerLeaves(tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.restart()
 	mustSucceed(os.RemoveAll(f.file(stateDir)))
 	mustSucceed(os.Rename(older, f.file(stateDir)))
 	f.damageLeaf(100)
 
 	f.UpdateAlice()
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 }
 
 // Earlier releases wrote no state database. The auditor builds it from its stored leaves, and checks them against the signed
@@ -77,7 +77,7 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(v, nil, "")
 	withoutTiles := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.HasPrefix(r.URL.Path, "/tile/") {
@@ -101,7 +101,7 @@ func TestRestartedAuditReportsNoDamage(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(v, nil, "")
 
 	log := f.captureLog()
@@ -117,7 +117,7 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 	for _, pattern := range []string{"*.sst", "MANIFEST-*"} {
 		f := newFixture(t)
 		f.AppendFillerLeaves(tileWidth)
-		f.expectAudit(f.Seal(), nil, "")
+		f.expectAudit(f.SealAndSnapshot(), nil, "")
 		log := f.captureLog()
 
 		for _, path := range rogue.Must(filepath.Glob(filepath.Join(f.file(stateDir), pattern))) {
@@ -126,7 +126,7 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 			mustSucceed(os.WriteFile(path, content, 0o600))
 		}
 		f.UpdateAlice()
-		f.expectAudit(f.Seal(), nil, "")
+		f.expectAudit(f.SealAndSnapshot(), nil, "")
 		if !strings.Contains(log.String(), "rebuilding") {
 			t.Errorf("%s: the log has %q, want a warning about the rebuild", pattern, log)
 		}
@@ -137,12 +137,12 @@ func TestDamagedStateFilesAreRebuilt(t *testing.T) {
 func TestCorruptLocalStateIsNotBlamedOnRegistry(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.alterAlice(true, func(value []byte) { value[lastByteOfSeq]++ })
 	log := f.captureLog()
 
 	f.UpdateAlice()
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	if !strings.Contains(log.String(), "the log keeps the rules") {
 		t.Errorf("the log has %q, want a warning about the dropped suspicion", log)
 	}
@@ -155,17 +155,17 @@ func TestCorruptLocalStateIsNotBlamedOnRegistry(t *testing.T) {
 func TestCorruptStateRowDoesNotHideRuleViolation(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.alterAlice(false, func(value []byte) { value[lastByteOfSeq]++ })
 
 	f.AppendLeaf(merkle.TypeUpdate, merkle.RecordKey(string(f.Alice)), 2, "")
-	f.expectAudit(f.Seal(), registry.Unverifiable, "sequence number 2: expected 1")
+	f.expectAudit(f.SealAndSnapshot(), registry.Unverifiable, "sequence number 2: expected 1")
 }
 
 // suspect makes the registry break a rule, and restarts the auditor as if it had crashed just after storing its suspicion.
 func (f *fixture) suspect() {
 	f.AppendFillerLeaves(tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.restart()
 
 	data, suspicion, image := f.config.Data, f.file(suspicionFile), f.TempDir()
@@ -176,7 +176,7 @@ func (f *fixture) suspect() {
 		}
 	}})
 	f.EraseAlice()
-	f.expectAudit(f.Seal(), registry.Unverifiable, "was not deactivated")
+	f.expectAudit(f.SealAndSnapshot(), registry.Unverifiable, "was not deactivated")
 
 	f.config.Data = image
 	f.restart()
@@ -198,7 +198,7 @@ func TestSuspectedViolationIsConfirmedAfterRestart(t *testing.T) {
 			t.Errorf("the evidence: %v", err)
 		}
 		if newLog {
-			f.expectAudit(f.Seal(), nil, "")
+			f.expectAudit(f.SealAndSnapshot(), nil, "")
 		}
 	}
 }
@@ -211,7 +211,7 @@ func TestLocalDamageIsNotEvidenceOfViolation(t *testing.T) {
 		f.suspect()
 		f.damageLeaf(damaged)
 
-		f.expectAudit(f.Seal(), registry.Invalid, "move "+f.file(suspicionFile)+" away")
+		f.expectAudit(f.SealAndSnapshot(), registry.Invalid, "move "+f.file(suspicionFile)+" away")
 		if _, err := os.Stat(f.file("rule.evidence")); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("with leaf %d damaged, the evidence file: got %v, want none", damaged, err)
 		}
@@ -224,7 +224,7 @@ func TestBackgroundCheckRestoresDamagedLeaves(t *testing.T) {
 	const tiles = recheckTiles + 2
 	f := newFixture(t)
 	f.AppendFillerLeaves(tiles * tileWidth)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(v, nil, "")
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
 	isIntact := func() bool { return bytes.Equal(rogue.Must(os.ReadFile(f.file(leavesFile))), intact) }
@@ -261,7 +261,7 @@ func TestRepairAcceptsOnlyLeavesThatWereAudited(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(v, nil, "")
 	f.damageLeaf(100)
 	before := rogue.Must(os.ReadFile(f.file(leavesFile)))

@@ -47,7 +47,7 @@ func TestDamagedNewestLeafIsFetchedAgain(t *testing.T) {
 			f := newFixture(t)
 			log := f.captureLog()
 			f.AppendFillerLeaves(c.size - fixtureLeaves)
-			v := f.Seal()
+			v := f.SealAndSnapshot()
 			f.expectAudit(v, nil, "")
 			intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
 
@@ -62,12 +62,12 @@ func TestDamagedLeafIsRepairedBeforeItIsReplayed(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(tileWidth)
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	f.restart()
 	older := copyTree(f.file(stateDir), t.TempDir())
 
 	f.AppendFillerLeaves(3 * tileWidth)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(v, nil, "")
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
 	log := f.captureLog()
@@ -82,7 +82,7 @@ func TestLeafRepairRejectsForgedNewestLeaves(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(tileWidth + 50)
-	v := f.Seal()
+	v := f.SealAndSnapshot()
 	f.expectAudit(v, nil, "")
 	intact := rogue.Must(os.ReadFile(f.file(leavesFile)))
 	log := f.captureLog()
@@ -108,14 +108,14 @@ func TestStateFromAnotherRegistryIsRebuilt(t *testing.T) {
 	other := newFixture(t)
 	for _, each := range []*fixture{f, other} {
 		each.AppendFillerLeaves(tileWidth + 50)
-		each.expectAudit(each.Seal(), nil, "")
+		each.expectAudit(each.SealAndSnapshot(), nil, "")
 		each.restart()
 	}
 	log := f.captureLog()
 	mustSucceed(os.RemoveAll(f.file(stateDir)))
 	mustSucceed(os.Rename(other.file(stateDir), f.file(stateDir)))
 
-	f.expectAudit(f.Seal(), nil, "")
+	f.expectAudit(f.SealAndSnapshot(), nil, "")
 	if !strings.Contains(log.String(), "rebuilding") {
 		t.Errorf("the log has %q, want a warning about the rebuild", log)
 	}

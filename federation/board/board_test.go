@@ -63,7 +63,7 @@ func publishedZone(t *testing.T) *federation.Zone {
 	sign(t, p, nil, "a b")
 
 	dir := federation.Dir(t.TempDir())
-	if err := Publish(dir, p, keyOf("online"), now); err != nil {
+	if err := PublishProposal(dir, p, keyOf("online"), now); err != nil {
 		t.Fatal(err)
 	}
 	zone, err := OpenPublishedZone(dir, nil)

@@ -71,10 +71,10 @@ func (e CountryChangeRequest) MergeIntoPublished(versions []PublishedVersion) (m
 	return merged, e.notes(merged, kept), nil
 }
 
-// OverwritePublished replaces the published country with the entry, and returns the result. The "published" argument may be nil.
-// Unlike MergeIntoPublished, OverwritePublished discards the published value of an omitted field. The exceptions are the required
+// ReplacePublishedEntry replaces the published country with the entry, and returns the result. The "published" argument may be nil.
+// Unlike MergeIntoPublished, ReplacePublishedEntry discards the published value of an omitted field. The exceptions are the required
 // fields: Operator, Contact and Accreditation.
-func (e CountryChangeRequest) OverwritePublished(published *federation.Country) federation.Country {
+func (e CountryChangeRequest) ReplacePublishedEntry(published *federation.Country) federation.Country {
 	c := e.Country
 	if published == nil {
 		return c

@@ -38,8 +38,8 @@ type NodeConfig struct {
 	Replica       bool
 }
 
-// ReadNodeFunc reads the configuration file of a node.
-type ReadNodeFunc func(configFile string) (NodeConfig, error)
+// ReadNodeConfigFunc reads the configuration file of a node.
+type ReadNodeConfigFunc func(configFile string) (NodeConfig, error)
 
 // CountryRequestBuilder builds a CountryChangeRequest from the configuration files of a country's nodes and the responses
 // of its endpoints.
@@ -53,7 +53,7 @@ type CountryRequestBuilder struct {
 // NewCountryRequestBuilder reads the node configuration files in nodeConfigDir. If entry has no endpoints, it fills them in
 // from those files.
 func NewCountryRequestBuilder(env CountryRequestDependencies, entry *federation.Country, nodeConfigDir string,
-	readNode ReadNodeFunc) (*CountryRequestBuilder, error) {
+	readNode ReadNodeConfigFunc) (*CountryRequestBuilder, error) {
 	files, _ := fs.Glob(os.DirFS(nodeConfigDir), "*/node.yaml")
 	var voter NodeConfig
 	var nodes []NodeConfig

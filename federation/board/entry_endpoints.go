@@ -236,9 +236,9 @@ func latestTimeline(env CountryRequestDependencies, country registry.Country, an
 	return 0
 }
 
-// CheckEndpoints checks each endpoint against entry, and reports the results through CountryRequestDependencies.Say. Problems are
+// ReportEndpointProblems checks each endpoint against entry, and reports the results through CountryRequestDependencies.Say. Problems are
 // only warnings, because the nodes may be started later.
-func (c *CountryRequestBuilder) CheckEndpoints(ctx context.Context, entry federation.Country) {
+func (c *CountryRequestBuilder) ReportEndpointProblems(ctx context.Context, entry federation.Country) {
 	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup
 	for i, a := range c.answers {

@@ -65,7 +65,7 @@ const clockSlack = time.Hour
 // MaxProposalSize is the maximum size of a proposal file, in bytes.
 const MaxProposalSize = 2 * federation.MaxCountries
 
-// ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
+// ParseProposal parses the output of Proposal.JSON. It does not call Validate. The error's kind is Invalid.
 func ParseProposal(proposalJSON []byte) (*Proposal, error) {
 	var parts struct {
 		Countries jsontext.Value `json:"countries"` // the format version of Countries also applies to the whole proposal
@@ -144,9 +144,9 @@ func (p *Proposal) SetCountryStatus(code registry.Country, newStatus federation.
 	return nil
 }
 
-// Check returns an error if the zone's clients would refuse the proposal. The error's kind is Conflict if the proposal is not for
+// Validate returns an error if the zone's clients would refuse the proposal. The error's kind is Conflict if the proposal is not for
 // the version after currentZone. Any other error has the kind Invalid.
-func (p *Proposal) Check(currentZone *federation.Zone, now time.Time) error {
+func (p *Proposal) Validate(currentZone *federation.Zone, now time.Time) error {
 	next := NewProposal(currentZone, now).Version
 	validity := p.Expires.Sub(now)
 	switch {
@@ -198,7 +198,7 @@ type drafts struct {
 }
 
 // drafts builds the proposal's files, and adds all valid signatures to them. The returned map says, for each key in p.Signatures,
-// whether the key belongs to a member and its signatures verify. The proposal must have passed Check.
+// whether the key belongs to a member and its signatures verify. The proposal must have passed Validate.
 func (p *Proposal) drafts(currentZone *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
 	expires := p.Expires.UTC().Truncate(time.Second)
 	text, _ := encode(p.Countries)
@@ -239,7 +239,7 @@ func (p *Proposal) drafts(currentZone *federation.Zone) (d drafts, signed map[jw
 	return d, signed
 }
 
-// Digest returns a hash that identifies everything the members sign. p must have passed Check.
+// Digest returns a hash that identifies everything the members sign. p must have passed Validate.
 func (p *Proposal) Digest(currentZone *federation.Zone) string {
 	d, _ := p.drafts(currentZone)
 	return federation.Digest(d.targets.Signed)
@@ -273,10 +273,10 @@ func (p *Proposal) isMember(currentZone *federation.Zone, key jws.Multikey) bool
 	return false
 }
 
-// Sign adds a member's signatures to the proposal. It returns any error from Check, or an error of kind Forbidden if key is not a
+// Sign adds a member's signatures to the proposal. It returns any error from Validate, or an error of kind Forbidden if key is not a
 // member's.
 func (p *Proposal) Sign(currentZone *federation.Zone, key jws.Signer, now time.Time) (err error) {
-	if err := p.Check(currentZone, now); err != nil {
+	if err := p.Validate(currentZone, now); err != nil {
 		return err
 	}
 
@@ -300,7 +300,7 @@ func (p *Proposal) Sign(currentZone *federation.Zone, key jws.Signer, now time.T
 }
 
 // MissingSignatures describes whose signatures are still needed, in one line per board. The result is empty if there are enough.
-// p must have passed Check.
+// p must have passed Validate.
 func (p *Proposal) MissingSignatures(currentZone *federation.Zone) (missing []string) {
 	_, signed := p.drafts(currentZone)
 	for i, b := range p.boards(currentZone) {

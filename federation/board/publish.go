@@ -25,7 +25,7 @@ import (
 // are signed.
 
 // OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. It trusts the given root or,
-// if that is nil, the directory's 1.root.json. Before the first Publish, the error is ErrNoZone.
+// if that is nil, the directory's 1.root.json. Before the first PublishProposal, the error is ErrNoZone.
 func OpenPublishedZone(d federation.Dir, trustedRoot []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
@@ -49,10 +49,10 @@ func OpenPublishedZone(d federation.Dir, trustedRoot []byte) (_ *federation.Zone
 var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it back from the server that runs dcann zone keep, " +
 	"or from any node. To begin a new zone, use dcann zone init")
 
-// Publish writes the files of a proposal that has enough signatures. It also writes a new snapshot and timestamp, signed with the
-// online key. If Publish is interrupted, call it again. It returns any error from Proposal.Check, or an error of kind Forbidden
+// PublishProposal writes the files of a proposal that has enough signatures. It also writes a new snapshot and timestamp, signed with the
+// online key. If PublishProposal is interrupted, call it again. It returns any error from Proposal.Validate, or an error of kind Forbidden
 // for too few signatures or a wrong online key.
-func Publish(zoneDir federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time) error {
+func PublishProposal(zoneDir federation.Dir, p *Proposal, onlineKey jws.Signer, now time.Time) error {
 	// Only the first proposal may begin a new directory. Check that before locking, because Lock would create a directory
 	// whose name was mistyped.
 	if _, err := OpenPublishedZone(zoneDir, nil); err != nil && p.Version > 1 {
@@ -69,7 +69,7 @@ func Publish(zoneDir federation.Dir, p *Proposal, onlineKey jws.Signer, now time
 	if err != nil && !errors.Is(err, ErrNoZone) {
 		return err
 	}
-	if err := p.Check(base, now); err != nil {
+	if err := p.Validate(base, now); err != nil {
 		return err
 	}
 	if missing := p.MissingSignatures(base); missing != nil {
@@ -98,7 +98,7 @@ func Publish(zoneDir federation.Dir, p *Proposal, onlineKey jws.Signer, now time
 	return zoneDir.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
-// keepPublished protects the files that an interrupted Publish has already written to d, because clients may have fetched them.
+// keepPublished protects the files that an interrupted PublishProposal has already written to d, because clients may have fetched them.
 // If such a file has the same signed content as the new file, keepPublished puts the old text into the "files" slice. The two
 // files need not have the same signers. If the signed content differs, the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {

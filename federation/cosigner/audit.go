@@ -57,7 +57,7 @@ func OpenAuditor(env AuditEnv, target AuditTarget) (*AuditRunner, *server.Parts,
 		}
 	}
 	a.useTrust = func(trust *proof.Trust) error {
-		a.auditor.SetRegistry(trust, nodes)
+		a.auditor.SetTrustAndNodes(trust, nodes)
 		if w == nil {
 			return nil
 		}
@@ -186,7 +186,7 @@ func (a *AuditRunner) reportRegularly(ctx context.Context) {
 	}
 }
 
-func (a *AuditRunner) Progress() auditor.Progress { return a.auditor.Progress() }
+func (a *AuditRunner) Progress() auditor.AuditProgress { return a.auditor.Progress() }
 
 // Summary returns a one-line description of the audit's progress, with any current warning.
 func (a *AuditRunner) Summary() string {

@@ -29,7 +29,7 @@ type watchedLogs struct {
 	logs   []proof.Log                    // the logs being cosigned
 	audits map[registry.Country]lastAudit // the key is "" when auditing a single registry
 
-	progress map[registry.Country]func() auditor.Progress
+	progress map[registry.Country]func() auditor.AuditProgress
 
 	probing sync.Mutex // held while probing the disk; guards the fields below
 	probed  time.Time
@@ -46,11 +46,11 @@ func (r *watchedLogs) setLogs(trust *proof.Trust) {
 }
 
 // watch registers the progress function of a country's auditor.
-func (r *watchedLogs) watch(country registry.Country, progress func() auditor.Progress) {
+func (r *watchedLogs) watch(country registry.Country, progress func() auditor.AuditProgress) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.progress == nil {
-		r.progress = map[registry.Country]func() auditor.Progress{}
+		r.progress = map[registry.Country]func() auditor.AuditProgress{}
 	}
 	r.progress[country] = progress
 }
@@ -61,7 +61,7 @@ type lastAudit struct {
 	err   error
 	lost  map[registry.EntryType]int64 // entries lost in the last restore
 
-	progress auditor.Progress // current progress; filled in by lastAudits
+	progress auditor.AuditProgress // current progress; filled in by lastAudits
 }
 
 func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
@@ -126,9 +126,9 @@ func (p *cosigning) checks() readiness.CheckList {
 		readiness.Fail.Check("zone", noZone),
 		readiness.Warn.NewConditionalCheck("zone-key", z.unused.Load(), unusedKey),
 		readiness.Fail.NewConditionalCheck("disk", diskErr != nil,
-			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.PublicCauseOrFallback(diskErr)),
+			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.PublicCauseOrLogHint(diskErr)),
 		readiness.Warn.NewCheckFromMessages("fork", forks...),
-		readiness.Warn.NewConditionalCheck("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.PublicCauseOrFallback(refused)),
+		readiness.Warn.NewConditionalCheck("trust-logs", refused != nil, "the logs of the new trust file cannot be cosigned: "+errtext.PublicCauseOrLogHint(refused)),
 		readiness.Warn.NewCheckFromMessages("trust", p.TrustFile.Warnings("trust")...))
 	if !r.isAuditor {
 		return list

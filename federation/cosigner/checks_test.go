@@ -95,7 +95,7 @@ func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
 	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true
 	activity := auditor.Confirming
-	p.watched.watch("xa", func() auditor.Progress { return auditor.Progress{Activity: activity} })
+	p.watched.watch("xa", func() auditor.AuditProgress { return auditor.AuditProgress{Activity: activity} })
 
 	warnings, err := ready(p)
 	if text := fmt.Sprint(warnings); err != nil || !strings.Contains(text, "country xa seems to break a rule") {

@@ -62,7 +62,7 @@ func OpenWitness(ctx context.Context, env Env) (*server.Parts, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts.Run = server.AsJob(func(ctx context.Context) { p.followTrust(ctx, w.SetTrust) })
+	parts.Run = server.JobThatCannotFail(func(ctx context.Context) { p.followTrust(ctx, w.SetTrust) })
 	return parts, nil
 }
 

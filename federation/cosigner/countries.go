@@ -59,7 +59,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 
 			a.auditor = p.newAuditor(trust, nodes)
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
-				running.(*AuditRunner).auditor.SetRegistry(trust, nodes)
+				running.(*AuditRunner).auditor.SetTrustAndNodes(trust, nodes)
 			} else {
 				p.watched.watch(c.Code, a.auditor.Progress)
 				work.Go(func() { _ = a.follow(ctx) }) // a.follow reports its own errors

@@ -93,7 +93,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		}
 	}
 	return &server.Parts{Public: k.handler(), Checks: k.checks,
-		Run: server.AsJob(func(ctx context.Context) { timeutil.RunPeriodically(ctx, lookEvery, look) }),
+		Run: server.JobThatCannotFail(func(ctx context.Context) { timeutil.RunPeriodically(ctx, lookEvery, look) }),
 		Describe: func(ready *server.Addresses) {
 			if ready.HTTP != "" {
 				ready.Zone = ready.HTTP + wire.PathZone
@@ -170,7 +170,7 @@ func (k *keeper) sign(ctx context.Context) error {
 
 func (k *keeper) checks() readiness.CheckList {
 	if err := *k.failure.Load(); err != nil {
-		return readiness.CheckList{readiness.Fail.NewCheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrFallback(err))}
+		return readiness.CheckList{readiness.Fail.NewCheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrLogHint(err))}
 	}
 	return readiness.CheckList{readiness.Fail.Check("signing"), readiness.Warn.NewCheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }

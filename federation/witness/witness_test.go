@@ -72,13 +72,13 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	fork := r.Fork()
-	older := r.Seal()
+	older := r.SealAndSnapshot()
 	r.AppendFillerLeaves(2)
-	first := r.Seal()
+	first := r.SealAndSnapshot()
 	fork.AppendFillerLeaves(3)
-	sameSizeFork := fork.Seal()
-	longerFork := fork.Seal()
-	next := r.Seal()
+	sameSizeFork := fork.SealAndSnapshot()
+	longerFork := fork.SealAndSnapshot()
+	next := r.SealAndSnapshot()
 	good := string(next.WitnessRequest(first.Size).Bytes())
 	changed := func(old, new string) []byte { return []byte(strings.Replace(good, old, new, 1)) }
 	hash := next.Root.String() + "\n"
@@ -102,7 +102,7 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 			Checkpoint: next.Note}.Bytes(), 422, "unproved"},
 		"old above the size": {older.WitnessRequest(first.Size).Bytes(), 400, ""},
 		// The checkpoint must be signed by a known log.
-		"another key":       {rogue.New().Seal().WitnessRequest(0).Bytes(), 403, ""},
+		"another key":       {rogue.New().SealAndSnapshot().WitnessRequest(0).Bytes(), 403, ""},
 		"a wrong signature": {changed(hash, first.Root.String()+"\n"), 403, ""},
 		"an unknown origin": {changed("\n\n", "\n\nother."), 404, ""},
 		// If the old size differs from the last cosigned size, the witness responds with 409 and that size.
@@ -165,7 +165,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 	r := rogue.New()
 	r.Origin = "example.com/behind-the-sofa"
 	config := configFor(t, r)
-	w, v := rogue.Must(Open(config)), r.Seal()
+	w, v := rogue.Must(Open(config)), r.SealAndSnapshot()
 	if out := w.do("GET", "/"+wire.OriginHash(r.Origin)+"/checkpoint", nil); out.Code != 404 {
 		t.Errorf("before the first cosignature: got status %d, want 404", out.Code)
 	}
@@ -203,7 +203,7 @@ func TestWitnessCosignsLogsOfEachKeyType(t *testing.T) {
 			config := configFor(t, r)
 			config.Trust = rogue.Must(proof.ParseLogs([]byte("log " + c.public + "\nlog " + r.VerifierKey())))
 			w := rogue.Must(Open(config))
-			w.post(t, r.Seal().WitnessRequest(0).Bytes(), 200)
+			w.post(t, r.SealAndSnapshot().WitnessRequest(0).Bytes(), 200)
 
 			text := proof.Checkpoint{Origin: origin, Size: 5, Root: merkle.Hash{1}}.Text()
 			signed := string(rogue.Must(note.Sign(&note.Note{Text: text}, rogue.Must(formats.NewSignerForCosignatureV1(c.secret)))))
@@ -225,7 +225,7 @@ func TestCosignatureOfIdleLogIsRefreshedPeriodically(t *testing.T) {
 	config := configFor(t, r)
 	now := time.Now()
 	config.Now = func() time.Time { return now }
-	w, v := rogue.Must(Open(config)), r.Seal()
+	w, v := rogue.Must(Open(config)), r.SealAndSnapshot()
 	want := w.post(t, v.WitnessRequest(0).Bytes(), 200).Body.String()
 
 	for _, step := range []struct {
@@ -267,7 +267,7 @@ func TestOnlyOneOfConcurrentForksIsCosigned(t *testing.T) {
 		f := r.Fork()
 		f.AppendFillerLeaves(1 + i%2)
 		work.Go(func() {
-			v := f.Seal()
+			v := f.SealAndSnapshot()
 			if line, _ := w.AddCheckpoint(t.Context(), v.WitnessRequest(0)); line != "" {
 				cosigned <- v.Note + line
 			}
@@ -286,7 +286,7 @@ func TestWitnessStoresCheckpointBeforeReturningCosignature(t *testing.T) {
 	r := rogue.New()
 	config := configFor(t, r)
 	w := rogue.Must(Open(config))
-	body := r.Seal().WitnessRequest(0).Bytes()
+	body := r.SealAndSnapshot().WitnessRequest(0).Bytes()
 	path := rogue.Must(MakeLogDir(config.Data, r.Origin)).FilePath(checkpointFile)
 
 	// A directory in place of the file makes the write fail.
@@ -324,9 +324,9 @@ func TestAuditorKeyIsRefusedAsWitnessKey(t *testing.T) {
 // Arbitrary bytes before or after an honest checkpoint must not cause a server error, or make the witness report a fork.
 func FuzzAddCheckpoint(f *testing.F) {
 	r := rogue.New()
-	w, v := rogue.Must(Open(configFor(f, r))), r.Seal()
+	w, v := rogue.Must(Open(configFor(f, r))), r.SealAndSnapshot()
 	rogue.Must(w.AddCheckpoint(f.Context(), v.WitnessRequest(0)))
-	next := r.Seal()
+	next := r.SealAndSnapshot()
 	f.Add(bytes.TrimSuffix(next.WitnessRequest(v.Size).Bytes(), []byte(next.Note)), "")
 	f.Fuzz(func(t *testing.T, before []byte, after string) {
 		out := w.do("POST", wire.PathAddCheckpoint, append(before, next.Note+after...))
@@ -349,7 +349,7 @@ func BenchmarkCosign(b *testing.B) {
 	w := client.Witness{URL: server.URL, Transport: server.Client().Transport}
 	took := map[string][]time.Duration{}
 	for old := int64(0); b.Loop(); {
-		v := r.Seal()
+		v := r.SealAndSnapshot()
 		request, began := v.WitnessRequest(old), time.Now()
 		line := rogue.Must(w.Add(b.Context(), request))
 		took["cosign"] = append(took["cosign"], time.Since(began))
@@ -377,7 +377,7 @@ func TestClientIsToldThatWitnessDiskIsFull(t *testing.T) {
 	server := httptest.NewServer(rogue.Must(Open(config)).Handler())
 	defer server.Close()
 
-	_, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Add(t.Context(), r.Seal().WitnessRequest(0))
+	_, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Add(t.Context(), r.SealAndSnapshot().WitnessRequest(0))
 	if cause.Of(err) != cause.DiskFull || cause.IsLocalOSError(err) {
 		t.Errorf("got %v with the cause %q, want the witness's full disk", err, cause.Of(err))
 	}

@@ -74,7 +74,7 @@ func ReadinessChecks(f *federation.Follower, now time.Time) readiness.CheckList 
 func RefreshWarnings(f *federation.Follower) []string {
 	warnings := sourceWarnings(f)
 	if err := f.CopyError(); err != nil {
-		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.PublicCauseOrFallback(err))
+		warnings = append(warnings, "the copy of the root zone is damaged or cannot be written: "+errtext.PublicCauseOrLogHint(err))
 	}
 	return warnings
 }
@@ -98,7 +98,7 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 		if len(errs) > 1 {
 			source = fmt.Sprint("address ", i+1)
 		}
-		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.PublicCauseOrFallback(err))
+		warnings = append(warnings, source+" in the setting 'zone' gives no usable root zone: "+errtext.PublicCauseOrLogHint(err))
 	}
 	return warnings
 }

@@ -73,7 +73,7 @@ func sourceWith(result Result, copyTo func(io.Writer) error) BackupSource {
 
 // recordFiles adds an in-memory manifest to the given source. As on a real node, a full backup and a change file may be recorded
 // concurrently.
-func recordFiles(from *ChangeSource) {
+func recordFiles(from *NodeChangeSource) {
 	var mu sync.Mutex
 	sizes := lastbackup.FileSizes{}
 

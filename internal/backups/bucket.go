@@ -32,7 +32,7 @@ func openBucket(env Env, location string) (*bucket, error) {
 	}
 
 	b := &bucket{name: name, prefix: strings.TrimPrefix(prefix+"/", "/"), env: env}
-	b.retryFor = max(*env.WithDefaultRetry(minRetry).Retry, minRetry)
+	b.retryFor = max(*env.WithDefaultRetryPeriod(minRetry).Retry, minRetry)
 	b.client, err = s3.NewClient(env.Bucket)
 	if err != nil {
 		return nil, Usagef("cannot open %s: %w. See the settings backup-endpoint and backup-credentials", b.path(""), err)

@@ -197,7 +197,7 @@ func TestChangeFileCanBeStoredDuringFullBackupUpload(t *testing.T) {
 		})
 	}
 
-	node := ChangeSource{Series: "a", Timeline: ownTimeline.ID}
+	node := NodeChangeSource{Series: "a", Timeline: ownTimeline.ID}
 	recordFiles(&node)
 	node.Open = func(previous Range) (ChangeStream, error) {
 		return changesOf(Range{After: previous.Last, Last: previous.Last + 1}), nil

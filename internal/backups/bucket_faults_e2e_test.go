@@ -97,7 +97,7 @@ func TestChangeFileUploadTimesOutIfBucketStalls(t *testing.T) {
 	})
 
 	output := Output{Env: f.env, Dir: f.location, Recipients: encryptTo(f.identity)}
-	node := ChangeSource{Series: "a", Manifest: func() (lastbackup.FileSizes, error) { return nil, nil }}
+	node := NodeChangeSource{Series: "a", Manifest: func() (lastbackup.FileSizes, error) { return nil, nil }}
 	_, err := output.SaveChanges(t.Context(), node)
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "silent for 30s") || requests.Load() != 1 {
 		t.Errorf("got %v after %d requests: expected one that was silent for 30s", err, requests.Load())

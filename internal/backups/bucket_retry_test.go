@@ -33,7 +33,7 @@ func TestRequestIsRetriedIfFetchingCredentialsFails(t *testing.T) {
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(t.TempDir(), "absent"))
 	t.Setenv("AWS_CONTAINER_CREDENTIALS_FULL_URI", server.URL+"/keys")
 
-	env := quiet.WithDefaultRetry(testkit.WaitTimeout)
+	env := quiet.WithDefaultRetryPeriod(testkit.WaitTimeout)
 	env.Bucket = s3.Options{Endpoint: server.URL, Region: "us-east-1", InstanceCredentials: true, SingleTry: true}
 	b, err := openBucket(env, "s3://backups")
 	check(t, err)

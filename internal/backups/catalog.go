@@ -57,13 +57,13 @@ func (in *Input) ListBackups(ctx context.Context, locations ...string) (c Catalo
 	return c, nil
 }
 
-// ListRestoreCandidates is like List, for a restore that chooses its files automatically. It omits unencrypted files in a bucket.
+// ListRestoreCandidates is like ListFiles, for a restore that chooses its files automatically. It omits unencrypted files in a bucket.
 // No backup job writes such a file, so an attacker may have planted it.
 func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string) (Catalog, error) {
 	c, err := in.ListBackups(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }
 
-	all := slices.Concat(EmbeddedFiles(c.Backups), EmbeddedFiles(c.Changes), EmbeddedFiles(c.JournalChanges))
+	all := slices.Concat(FilesOf(c.Backups), FilesOf(c.Changes), FilesOf(c.JournalChanges))
 	if planted := slices.DeleteFunc(all, func(f File) bool { return !isPlanted(f) }); len(planted) > 0 {
 		in.Say("WARNING: unencrypted files in a bucket are passed over, because no backup job writes them: %d, such as %s. "+
 			"If they are yours, copy them to a directory", len(planted), planted[0].Path())

@@ -78,10 +78,10 @@ func parseChanges(files []File) (changes []ChangeFile) {
 	return changes
 }
 
-// PlanReplay plans how to replay change files, from a state at the given Raft index up to the first gap. Each step lists the
+// PlanChangeFileReplay plans how to replay change files, from a state at the given Raft index up to the first gap. Each step lists the
 // alternative files that can extend the state at that point. The next step assumes that the first alternative is used.
 // Alternatives are sorted by lowest cost, and then by highest last index. The "changes" argument must be sorted by range.
-func PlanReplay(raftIndex uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
+func PlanChangeFileReplay(raftIndex uint64, changes []ChangeFile, cost func(ChangeFile) int) (steps [][]ChangeFile) {
 	var choices []ChangeFile
 	for {
 		for len(changes) > 0 && changes[0].After <= raftIndex {
@@ -111,7 +111,7 @@ func follow(index uint64, changes []ChangeFile) (following []ChangeFile) {
 		return 1
 	}
 
-	for _, step := range PlanReplay(index, changes, plainLast) {
+	for _, step := range PlanChangeFileReplay(index, changes, plainLast) {
 		following = append(following, step[0])
 	}
 	return following

@@ -32,7 +32,7 @@ type RestoreSelector struct {
 
 // PlanDescription is a restore plan as shown to the operator. Lines returns the text output, and the value's exported fields are
 // the JSON output.
-type PlanDescription interface{ Lines() []string }
+type PlanDescription interface{ DescriptionLines() []string }
 
 // PlanRestore lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
 func (ch *RestoreSelector) PlanRestore(ctx context.Context, seriesPrefix string, extraLocations ...string) (RestorePlan, error) {
@@ -85,7 +85,7 @@ func (ch *RestoreSelector) ListExtraFilesInBackupDir(ctx context.Context, alread
 
 // probe returns an error if a location cannot be listed within ShortRetry, or within a shorter --retry.
 func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
-	env := ch.WithDefaultRetry(ShortRetry)
+	env := ch.WithDefaultRetryPeriod(ShortRetry)
 	env.Retry = new(min(*env.Retry, ShortRetry))
 	env.listLimit = max(*env.Retry, startupWait)
 	from, err := openStore(env, location, 0)
@@ -174,8 +174,8 @@ func (e Env) WarnOfOldObjectVersions(files []File) {
 	}
 }
 
-// Lines returns the summary as lines of text.
-func (o PlanSummary) Lines() []string {
+// DescriptionLines returns the summary as lines of text.
+func (o PlanSummary) DescriptionLines() []string {
 	lines := []string{"timeline: " + cmp.Or(o.Timeline, "none is named"), "backup: " + o.Backup}
 	if o.ChangeFiles > 0 {
 		lines = append(lines, fmt.Sprint("change files: ", o.ChangeFiles))

@@ -32,8 +32,8 @@ func (d Destination) Close() { d.job.store.close() }
 // IsEncrypted reports whether Put encrypts the files that it stores.
 func (d Destination) IsEncrypted() bool { return d.job.encrypted() }
 
-// List returns the files whose names have the given prefix and sort later than afterName, sorted by name.
-func (d Destination) List(ctx context.Context, namePrefix, afterName string) ([]File, error) {
+// ListFiles returns the files whose names have the given prefix and sort later than afterName, sorted by name.
+func (d Destination) ListFiles(ctx context.Context, namePrefix, afterName string) ([]File, error) {
 	return d.job.store.list(ctx, namePrefix, afterName)
 }
 
@@ -47,8 +47,8 @@ func (d Destination) MeasureStoredSize(writeContent func(io.Writer) error) (int6
 	return trial.size(), err
 }
 
-// Put stores the output of writeContent under fileName, and returns the file's path. A failure leaves no new file. The error is
+// WriteNewFile stores the output of writeContent under fileName, and returns the file's path. A failure leaves no new file. The error is
 // fs.ErrExist if the name is taken.
-func (d Destination) Put(ctx context.Context, fileName string, writeContent func(io.Writer) error) (string, error) {
+func (d Destination) WriteNewFile(ctx context.Context, fileName string, writeContent func(io.Writer) error) (string, error) {
 	return d.job.store.path(fileName), d.job.put(ctx, "changes", fileName, writeContent)
 }

@@ -84,7 +84,7 @@ func (d *directory) remove(ctx context.Context, name string) error {
 func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 	var free uint64
 	err := d.disk.do(ctx, func() (err error) {
-		free, err = vfsutil.FreeSpace(d.dir)
+		free, err = vfsutil.FreeBytes(d.dir)
 		return err
 	})
 	return err != nil || free >= d.minFree+uint64(size)

@@ -23,8 +23,8 @@ type Env struct {
 	listLimit time.Duration // how long listing a directory may take; 0 means stallLimit
 }
 
-// WithDefaultRetry returns e with Retry set to retryFor, unless it is already set.
-func (e Env) WithDefaultRetry(retryFor time.Duration) Env {
+// WithDefaultRetryPeriod returns e with Retry set to retryFor, unless it is already set.
+func (e Env) WithDefaultRetryPeriod(retryFor time.Duration) Env {
 	e.Retry = cmp.Or(e.Retry, &retryFor)
 	return e
 }

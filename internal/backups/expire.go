@@ -84,7 +84,7 @@ func (j job) expireSmallFiles(ctx context.Context, newest Backup) []string {
 	}
 
 	old := j.source.ExpiredChangeFiles(ParseJournalChangeFiles(files), parseBackups(files), newest)
-	if removed := j.remove(ctx, EmbeddedFiles(old)); len(removed) > 0 {
+	if removed := j.remove(ctx, FilesOf(old)); len(removed) > 0 {
 		j.Say("removed the journals' change files from before the oldest backup: %d", len(removed))
 	}
 	return nil
@@ -114,7 +114,7 @@ func (j job) remove(ctx context.Context, files []File) (removed []string) {
 }
 
 func (j job) removeBackups(ctx context.Context, backups []Backup) []string {
-	removed := j.remove(ctx, EmbeddedFiles(backups))
+	removed := j.remove(ctx, FilesOf(backups))
 
 	var companions []File
 	for _, b := range backups {

@@ -37,7 +37,7 @@ func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 
 // restartChain makes an extra backup, and returns its path. While the backup runs, restartChain stores the node's changes every
 // minute. The node might otherwise discard them before a large backup ends.
-func (j job) restartChain(ctx context.Context, c chain, from ChangeSource) (path string, err error) {
+func (j job) restartChain(ctx context.Context, c chain, from NodeChangeSource) (path string, err error) {
 	var saved savedBackup
 	done := make(chan struct{})
 	go func() {

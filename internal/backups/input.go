@@ -26,7 +26,7 @@ type Input struct {
 
 	keys     []age.Identity // read from KeyFiles on first use
 	warnedOf sync.Map       // the paths of the unencrypted files that have already caused a warning
-	stores   []store        // opened by List
+	stores   []store        // opened by ListFiles
 }
 
 // Close closes the connections to buckets.
@@ -150,7 +150,7 @@ func (in *Input) sayWarnings(p RestorePlan) {
 	}
 
 	var unused []File
-	for _, f := range slices.Concat(EmbeddedFiles(p.Backups), EmbeddedFiles(p.Changes)) {
+	for _, f := range slices.Concat(FilesOf(p.Backups), FilesOf(p.Changes)) {
 		switch {
 		case f.IsEncrypted() || !in.expectsEncrypted(f):
 		case planned[f.Path()]:

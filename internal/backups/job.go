@@ -37,7 +37,7 @@ func (o *Output) newJob(from BackupSource, retry time.Duration) (_ job, err erro
 		return j, Usagef("backups in a bucket must be encrypted: add an age public key to the setting backup-recipients")
 	}
 
-	j.store, err = openStore(o.WithDefaultRetry(retry), o.Dir, o.MinFree)
+	j.store, err = openStore(o.WithDefaultRetryPeriod(retry), o.Dir, o.MinFree)
 	return j, err
 }
 

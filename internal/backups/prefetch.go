@@ -12,10 +12,10 @@ const (
 	prefetchBytes = 64 << 20 // the limit for all prefetched files together; a larger file is not prefetched
 )
 
-// Prefetch yields the files in order, while it downloads the next ones into memory. A day of backups has thousands of small
+// PrefetchFiles yields the files in order, while it downloads the next ones into memory. A day of backups has thousands of small
 // files. Without prefetching, the caller would wait one round trip to the bucket for each file. A failed download is retried when
 // the file is read.
-func Prefetch(ctx context.Context, files []File) iter.Seq2[int, File] {
+func PrefetchFiles(ctx context.Context, files []File) iter.Seq2[int, File] {
 	return func(yield func(int, File) bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		var fetches sync.WaitGroup

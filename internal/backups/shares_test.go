@@ -130,7 +130,7 @@ func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 
 		for retry, want := range map[time.Duration]time.Duration{LongRetry: ShortRetry, 0: startupWait} {
 			var said strings.Builder
-			env := envWith(time.Now, &said).WithDefaultRetry(retry)
+			env := envWith(time.Now, &said).WithDefaultRetryPeriod(retry)
 			choice := RestoreSelector{Input: &Input{Env: env}, Destination: "copies", BackupDir: "share"}
 			began = time.Now()
 			choice.ListExtraFilesInBackupDir(t.Context(), Catalog{})

@@ -59,14 +59,14 @@ type File struct {
 	store   store
 	special bool   // not a regular file, but a symlink or a pipe
 	version string // the version ID, if the object was later deleted or overwritten
-	content []byte // set by Prefetch
+	content []byte // set by PrefetchFiles
 
 	substitutes []File // see WithSubstitutes
 	singleTry   bool   // do not retry the download while the bucket is unavailable
 }
 
-// EmbeddedFiles returns the File that is embedded in each Backup, ChangeFile or JournalChangeFile.
-func EmbeddedFiles[T interface{ file() File }](items []T) (files []File) {
+// FilesOf returns the File that is embedded in each Backup, ChangeFile or JournalChangeFile.
+func FilesOf[T interface{ file() File }](items []T) (files []File) {
 	for _, d := range items {
 		files = append(files, d.file())
 	}

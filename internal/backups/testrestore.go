@@ -33,7 +33,7 @@ type TestRestore struct {
 
 	registry *RegistryTestRestoreMetrics // the last result's registry metrics, for WriteMetrics
 
-	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.FreeSpace
+	free func(dir string) (bytes uint64, _ error) // nil means vfsutil.FreeBytes
 }
 
 // TestRestoreResult describes the copy that a test restore has restored and checked.
@@ -57,7 +57,7 @@ type RegistryTestRestoreMetrics struct {
 // directory. productionDataDir may be empty.
 func (r *TestRestore) Run(ctx context.Context, productionDataDir string, restore restoreFunc) error {
 	if r.free == nil {
-		r.free = vfsutil.FreeSpace
+		r.free = vfsutil.FreeBytes
 	}
 	if r.Unattended {
 		return r.runUnattended(ctx, productionDataDir, restore)

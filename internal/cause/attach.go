@@ -30,12 +30,12 @@ type withCause struct{ err, cause error }
 
 func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
-func (w *withCause) As(target any) bool { return AsStoredCause(w.cause, target) }
+func (w *withCause) As(target any) bool { return ImplementErrorsAs(w.cause, target) }
 
-// AsStoredCause implements the As method for an error type that stores a cause in a field. Pass that field as storedCause, even
-// if it is nil. AsStoredCause matches only the target types that this package looks for, so errors.As with any other target does
+// ImplementErrorsAs implements the As method for an error type that stores a cause in a field. Pass that field as storedCause, even
+// if it is nil. ImplementErrorsAs matches only the target types that this package looks for, so errors.As with any other target does
 // not find the cause.
-func AsStoredCause(storedCause error, target any) bool {
+func ImplementErrorsAs(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:
 		return errors.As(storedCause, target)

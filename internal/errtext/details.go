@@ -14,8 +14,8 @@ func FormatWithDetails(message string, details ...string) string {
 	return message + "; details: " + strings.Join(details, "; ")
 }
 
-// TextWithDetails returns the text of err with its PrivateDetails.
-func TextWithDetails(err error) string {
+// TextWithPrivateDetails returns the text of err with its PrivateDetails.
+func TextWithPrivateDetails(err error) string {
 	return FormatWithDetails(fmt.Sprint(err), PrivateDetails(err)...)
 }
 

@@ -9,9 +9,9 @@ import (
 // ListenAddress is a setting that says where a server listens.
 type ListenAddress struct{ Setting, Value string }
 
-// CheckAddresses returns an error of kind Invalid if a port is invalid or two listen addresses conflict. It skips values that are
+// CheckListenAddresses returns an error of kind Invalid if a port is invalid or two listen addresses conflict. It skips values that are
 // not host:port, such as unix sockets, and does not resolve host names.
-func CheckAddresses(addresses ...ListenAddress) error {
+func CheckListenAddresses(addresses ...ListenAddress) error {
 	byPort := map[int][]ListenAddress{}
 	for _, a := range addresses {
 		_, service, err := net.SplitHostPort(a.Value)

@@ -21,7 +21,7 @@ func TestConflictingListenAddressesAreRejected(t *testing.T) {
 		{"", ""}:                             "<nil>",
 		{":7400", ":75000"}:                  `'b' is ":75000": expected a port`,
 	} {
-		got := fmt.Sprint(CheckAddresses(ListenAddress{"a", pair[0]}, ListenAddress{"b", pair[1]}))
+		got := fmt.Sprint(CheckListenAddresses(ListenAddress{"a", pair[0]}, ListenAddress{"b", pair[1]}))
 		if !strings.Contains(got, want) {
 			t.Errorf("%q: got %s, want %s", pair, got, want)
 		}

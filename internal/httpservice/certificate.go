@@ -14,9 +14,9 @@ import (
 // CertificateCheckInterval is how often a certificate's files are checked for changes.
 const CertificateCheckInterval = 2 * time.Second
 
-// Certificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
+// ReloadingCertificate is a TLS key pair that is reloaded when its files change. It is safe for concurrent use, but
 // only one goroutine may call Reload.
-type Certificate struct {
+type ReloadingCertificate struct {
 	certFile, keyFile string
 	current           atomic.Pointer[keyPair]
 	seen              pemfile.ChangeDetector // the state of the files at the last attempt to load them
@@ -42,8 +42,8 @@ func newKeyPair(pair tls.Certificate) *keyPair {
 
 // OpenCertificate loads the key pair for the first time, and waits briefly if a renewal is under way. The error's kind is
 // Invalid, or Unavailable if the certificate and the key still do not match.
-func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
-	c := &Certificate{certFile: certFile, keyFile: keyFile}
+func OpenCertificate(certFile, keyFile string) (*ReloadingCertificate, error) {
+	c := &ReloadingCertificate{certFile: certFile, keyFile: keyFile}
 	load := func() error {
 		_, err := c.Reload()
 		return err
@@ -57,7 +57,7 @@ func OpenCertificate(certFile, keyFile string) (*Certificate, error) {
 
 // Reload loads the key pair if a file has changed, or if the last attempt has failed. After an error, the previously loaded pair
 // stays in use.
-func (c *Certificate) Reload() (changed bool, err error) {
+func (c *ReloadingCertificate) Reload() (changed bool, err error) {
 	defer func() { c.refused.Store(err != nil) }()
 
 	changed, err = c.seen.Changed(c.certFile, c.keyFile)
@@ -77,7 +77,7 @@ func (c *Certificate) Reload() (changed bool, err error) {
 }
 
 // ReloadWarning returns a warning if the last reload failed, and otherwise "". The warning contains no file path. c may be nil.
-func (c *Certificate) ReloadWarning() string {
+func (c *ReloadingCertificate) ReloadWarning() string {
 	if c == nil || !c.refused.Load() {
 		return ""
 	}
@@ -88,12 +88,12 @@ func (c *Certificate) ReloadWarning() string {
 //
 // Even an expired certificate causes only a warning, because a reverse proxy may still accept it. Also, the servers behind the
 // proxy may share the certificate, so an error would affect all of those servers at once.
-func (c *Certificate) ValidityWarning() string {
+func (c *ReloadingCertificate) ValidityWarning() string {
 	if c == nil {
 		return ""
 	}
 	for i, cert := range c.current.Load().chain {
-		warning, _ := pemfile.CheckValidity(cert, time.Now())
+		warning, _ := pemfile.ValidityAt(cert, time.Now())
 		if warning == "" {
 			continue
 		}
@@ -108,7 +108,7 @@ func (c *Certificate) ValidityWarning() string {
 }
 
 // ExpiryTime returns the earliest expiry time in the certificate chain.
-func (c *Certificate) ExpiryTime() time.Time { return chainExpiry(c.current.Load().chain) }
+func (c *ReloadingCertificate) ExpiryTime() time.Time { return chainExpiry(c.current.Load().chain) }
 
 // CertReloadLogger logs the results of one certificate's reload attempts. It logs a repeated error only once, since an unreadable
 // file fails every attempt in the same way.
@@ -130,7 +130,7 @@ func (l *CertReloadLogger) LogResult(log *slog.Logger, nameInLog string, changed
 }
 
 // ReloadAndLog calls Reload, and logs the result and any new validity warning.
-func (c *Certificate) ReloadAndLog(log *slog.Logger, reloadLogger *CertReloadLogger) {
+func (c *ReloadingCertificate) ReloadAndLog(log *slog.Logger, reloadLogger *CertReloadLogger) {
 	changed, err := c.Reload()
 	reloadLogger.LogResult(log, "certificate", changed, err, "file", c.certFile, "expires", c.Leaf().NotAfter)
 
@@ -142,10 +142,10 @@ func (c *Certificate) ReloadAndLog(log *slog.Logger, reloadLogger *CertReloadLog
 }
 
 // Leaf returns the certificate in use.
-func (c *Certificate) Leaf() *x509.Certificate { return c.current.Load().Leaf }
+func (c *ReloadingCertificate) Leaf() *x509.Certificate { return c.current.Load().Leaf }
 
 // TLSConfig returns a server configuration that always presents the current certificate.
-func (c *Certificate) TLSConfig() *tls.Config {
+func (c *ReloadingCertificate) TLSConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		NextProtos: []string{"h2", "http/1.1"},

@@ -44,7 +44,7 @@ func TestCertificateExpiresNoLaterThanItsIssuer(t *testing.T) {
 
 	for left, warns := range map[time.Duration]bool{40 * time.Minute: false, 20 * time.Minute: true, -time.Minute: true} {
 		ca := issueCertificate(t, "ca", "root", left)
-		var c Certificate
+		var c ReloadingCertificate
 		c.current.Store(newKeyPair(tls.Certificate{Leaf: leaf, Certificate: [][]byte{leaf.Raw, replaced.Raw, ca.Raw, unrelated.Raw}}))
 
 		if warning := c.ValidityWarning(); !c.ExpiryTime().Equal(ca.NotAfter) || strings.Contains(warning, `"CN=ca"`) != warns {

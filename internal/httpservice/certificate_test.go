@@ -16,7 +16,7 @@ import (
 )
 
 // selfSigned writes a certificate with the serial number 1 and its key, and opens them.
-func selfSigned(t *testing.T) (c *Certificate, certFile, keyFile string) {
+func selfSigned(t *testing.T) (c *ReloadingCertificate, certFile, keyFile string) {
 	t.Helper()
 	dir := t.TempDir()
 	certFile = filepath.Join(dir, "c.pem")

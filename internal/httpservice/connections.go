@@ -120,7 +120,7 @@ func (c *LimitedListener) add(n *connection) {
 
 // origins returns the prefixes whose connection limits apply to addr: the client's own prefix and, for IPv6, the enclosing /48.
 func origins(addr netip.Addr) []netip.Prefix {
-	from := limit.SourceOf(addr)
+	from := limit.ClientSourceOf(addr)
 	if from.Site.IsValid() {
 		return []netip.Prefix{from.Address, from.Site}
 	}

@@ -24,8 +24,8 @@ type Service struct {
 	config      Config
 	log         *slog.Logger
 	lock        *DirLock
-	cert        *Certificate     // nil without TLS
-	connections *LimitedListener // nil without a listener
+	cert        *ReloadingCertificate // nil without TLS
+	connections *LimitedListener      // nil without a listener
 	reload      chan struct{}
 }
 
@@ -120,7 +120,7 @@ func (s *Service) URL() string {
 func (s *Service) DataDir() string { return s.config.Data }
 
 // Certificate returns the certificate of the listener, or nil without TLS.
-func (s *Service) Certificate() *Certificate { return s.cert }
+func (s *Service) Certificate() *ReloadingCertificate { return s.cert }
 
 // Listener returns the listener, or nil if there is none.
 func (s *Service) Listener() *LimitedListener { return s.connections }
@@ -134,7 +134,7 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	}
 
 	if s.cert == nil {
-		return ServeUntil(ctx, server, s.connections, s.config.Grace, s.log)
+		return ServeUntilCancelled(ctx, server, s.connections, s.config.Grace, s.log)
 	}
 
 	var following sync.WaitGroup
@@ -142,7 +142,7 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	following.Go(func() { s.followCertificate(ctx) })
-	return ServeUntil(ctx, server, tls.NewListener(s.connections, s.cert.TLSConfig()), s.config.Grace, s.log)
+	return ServeUntilCancelled(ctx, server, tls.NewListener(s.connections, s.cert.TLSConfig()), s.config.Grace, s.log)
 }
 
 // followCertificate loads the certificate whenever its files have changed, until ctx is done.
@@ -198,9 +198,9 @@ func Serve(s *http.Server, l net.Listener) error {
 	return nil
 }
 
-// ServeUntil runs s on l until ctx is done. It then gives running requests the grace period to finish, and closes the remaining
+// ServeUntilCancelled runs s on l until ctx is done. It then gives running requests the grace period to finish, and closes the remaining
 // connections. It returns once all handlers have returned.
-func ServeUntil(ctx context.Context, s *http.Server, l net.Listener, shutdownGrace time.Duration, log *slog.Logger) error {
+func ServeUntilCancelled(ctx context.Context, s *http.Server, l net.Listener, shutdownGrace time.Duration, log *slog.Logger) error {
 	var running HandlerTracker
 	defer running.Shutdown()
 	defer s.Close()

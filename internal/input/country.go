@@ -11,7 +11,7 @@ import (
 )
 
 // ParseCountry parses a two- or three-letter ISO 3166-1 code, ignoring case. Like registry.ParseCountry, it accepts any two
-// letters; CountryWarning detects unassigned codes. The error does not include the input.
+// letters; SuspiciousCountryWarning detects unassigned codes. The error does not include the input.
 func ParseCountry(userInput string) (registry.Country, error) {
 	code := lower(CleanToken(userInput))
 	if region, err := language.ParseRegion(code); err == nil && lower(region.ISO3()) == code && region.IsCountry() {
@@ -24,9 +24,9 @@ func ParseCountry(userInput string) (registry.Country, error) {
 	return country, nil
 }
 
-// CountryWarning explains why a country code is probably a mistake. It returns "" for an assigned ISO 3166-1 code, and for a code
+// SuspiciousCountryWarning explains why a country code is probably a mistake. It returns "" for an assigned ISO 3166-1 code, and for a code
 // in the standard's user-assigned range.
-func CountryWarning(c registry.Country) string {
+func SuspiciousCountryWarning(c registry.Country) string {
 	// These codes are reserved for territories without an assigned code, or were withdrawn without a single successor.
 	const unassigned = "ac an cp cq cs dg ea eu ez fq ic nt pc su ta un yu"
 	region, err := language.ParseRegion(string(c))

@@ -66,7 +66,7 @@ func TestInvalidUTF8IsRejectedExceptInComments(t *testing.T) {
 	for name, err := range map[string]error{
 		"a trust file": trust("# ours\nquorum M\xfcller\n"),
 		"JSON":         inJSON,
-		"Unmarshal":    Unmarshal([]byte("{\n\"A\": \"M\xfcller\"}"), new(struct{ A string })),
+		"Unmarshal":    DecodeHandwrittenJSON([]byte("{\n\"A\": \"M\xfcller\"}"), new(struct{ A string })),
 	} {
 		if err == nil || !strings.HasSuffix(err.Error(), "line 2 is not UTF-8: save the file as UTF-8") {
 			t.Errorf("%s: got %v, want an error that line 2 is not UTF-8", name, err)
@@ -154,7 +154,7 @@ func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
 	// replaces a no-break space with a plain one, whereas the NormaliseJSON function changes nothing.
 	var e entry
-	if err := Unmarshal([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
+	if err := DecodeHandwrittenJSON([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
 		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)
 	}
 	if signed, err := NormaliseJSON([]byte("\u00a0\"a\u00a0b\"")); string(signed) != " \"a\u00a0b\"" {
@@ -173,7 +173,7 @@ func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 	}
 
 	for text, want := range tests {
-		if err := Unmarshal([]byte(text), new(entry)); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := DecodeHandwrittenJSON([]byte(text), new(entry)); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}
@@ -191,7 +191,7 @@ func FuzzText(f *testing.F) {
 		if utf8.Valid(saved) && !utf8.Valid(text) || bytes.ContainsAny(text, "\r\x00") || bytes.Contains(text, []byte(" \n")) {
 			t.Fatalf("Text = %q, want no damaged letter, CR, NUL or trailing space", text)
 		}
-		_ = Unmarshal(text, new(struct{ A []int }))
+		_ = DecodeHandwrittenJSON(text, new(struct{ A []int }))
 		_, _ = CertificatesToPEM(saved, "f")
 	})
 }

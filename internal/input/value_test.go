@@ -121,8 +121,8 @@ func TestCountryCodeIsNormalisedAndValidated(t *testing.T) {
 		"xxx":     "!two",
 	})
 
-	// CountryWarning warns about an unassigned code, unless ISO reserves it for users, like xz.
-	expectParsed(t, infallible(func(code string) string { return CountryWarning(registry.Country(code)) }), map[string]string{
+	// SuspiciousCountryWarning warns about an unassigned code, unless ISO reserves it for users, like xz.
+	expectParsed(t, infallible(func(code string) string { return SuspiciousCountryWarning(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",
 		"en": "en is not the code of a country in ISO 3166-1 (xa to xj are for tests)",
@@ -133,7 +133,7 @@ func TestCountryCodeIsNormalisedAndValidated(t *testing.T) {
 	var assigned []registry.Country
 	for n := range 26 * 26 {
 		c := registry.Country([]rune{rune('a' + n/26), rune('a' + n%26)})
-		if CountryWarning(c) == "" && !c.UserAssigned() {
+		if SuspiciousCountryWarning(c) == "" && !c.UserAssigned() {
 			assigned = append(assigned, c)
 		}
 	}
@@ -205,7 +205,7 @@ func FuzzValues(f *testing.F) {
 			t.Fatalf("Size(%q) = %d, %v, want no negative size", typed, n, err)
 		}
 		if c, err := ParseCountry(typed); err == nil {
-			CountryWarning(c)
+			SuspiciousCountryWarning(c)
 		}
 		ClosestMatches(NormaliseFrequency(NormaliseDecimalComma(typed)), []string{"", "resolve", typed})
 	})

@@ -70,7 +70,7 @@ func (ring *Keyring) DecryptKey(k KeyFile) (KeyFile, error) {
 
 	opened, known := ring.decrypted[string(k.Saved)]
 	if !known {
-		opened.plain, opened.err = ring.Decrypt(k.Path, k.Saved)
+		opened.plain, opened.err = ring.DecryptWithPassphrase(k.Path, k.Saved)
 		if ring.decrypted == nil {
 			ring.decrypted = map[string]decryptResult{}
 		}

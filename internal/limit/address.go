@@ -24,14 +24,14 @@ type ClientIdentifier struct {
 
 // Identify returns the client whose limits apply to r. It runs for every request, so it has a fast path for the common case of a
 // loopback client and no trusted proxies.
-func (c *ClientIdentifier) Identify(r *http.Request) Source {
+func (c *ClientIdentifier) Identify(r *http.Request) ClientSource {
 	mayExempt := !c.LoopbackToo && len(c.Proxies) == 0
 	if mayExempt && isLoopback(r.RemoteAddr) && forItself(r) {
-		return Source{Exempt: true}
+		return ClientSource{Exempt: true}
 	}
 
 	addr, local := c.ClientAddress(r)
-	from := SourceOf(addr)
+	from := ClientSourceOf(addr)
 	from.Exempt = local && !c.LoopbackToo
 	return from
 }
@@ -158,15 +158,15 @@ func isLoopback(remote string) bool {
 	return strings.HasPrefix(remote, "127.") || strings.HasPrefix(remote, "[::1]:")
 }
 
-// Source identifies a client for rate limits and budgets.
-type Source struct {
+// ClientSource identifies a client for rate limits and budgets.
+type ClientSource struct {
 	Address netip.Prefix // an IPv4 address, or the /64 of an IPv6 address
 	Site    netip.Prefix // the /48 of an IPv6 address; an invalid Prefix for an IPv4 address
 	Exempt  bool         // exempt from per-address limits
 }
 
-// SourceOf returns the Source for an IP address. All invalid addresses share one Source.
-func SourceOf(a netip.Addr) (s Source) {
+// ClientSourceOf returns the ClientSource for an IP address. All invalid addresses share one ClientSource.
+func ClientSourceOf(a netip.Addr) (s ClientSource) {
 	if a.Is6() {
 		s.Address, _ = a.Prefix(64)
 		s.Site, _ = a.Prefix(48)

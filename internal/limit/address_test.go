@@ -52,7 +52,7 @@ func TestForwardedAddressIsAcceptedOnlyFromTrustedProxy(t *testing.T) {
 		"192.0.2.1":       {"192.0.2.1/32", "invalid Prefix"},
 		"2001:db8:1:2::3": {"2001:db8:1:2::/64", "2001:db8:1::/48"},
 	} {
-		if s := SourceOf(netip.MustParseAddr(addr)); s.Address.String() != want.address || s.Site.String() != want.site {
+		if s := ClientSourceOf(netip.MustParseAddr(addr)); s.Address.String() != want.address || s.Site.String() != want.site {
 			t.Errorf("%s counts as %s and %s, want %v", addr, s.Address, s.Site, want)
 		}
 	}

@@ -36,12 +36,12 @@ type ResourceBudget struct {
 
 // Acquire reserves units for a client. The caller returns them with Release. The error's kind is Quota if the client already
 // holds some units and would exceed its share. For any other rejection it is Unavailable.
-func (b *ResourceBudget) Acquire(client Source, units int64) error {
+func (b *ResourceBudget) Acquire(client ClientSource, units int64) error {
 	return b.takeOf(b.Total, client, units)
 }
 
 // takeOf is like Acquire, but uses total in place of b.Total.
-func (b *ResourceBudget) takeOf(total int64, from Source, n int64) error {
+func (b *ResourceBudget) takeOf(total int64, from ClientSource, n int64) error {
 	free := total - b.used.Add(n) + n
 	if free < n {
 		return b.refuse(n, registry.Unavailable)
@@ -71,7 +71,7 @@ func (b *ResourceBudget) refuse(n int64, kind registry.Kind) error {
 }
 
 // Release returns units that Acquire reserved.
-func (b *ResourceBudget) Release(client Source, units int64) {
+func (b *ResourceBudget) Release(client ClientSource, units int64) {
 	b.used.Add(-units)
 	if !client.Exempt {
 		b.mu.Lock()
@@ -84,14 +84,14 @@ func (b *ResourceBudget) Release(client Source, units int64) {
 func (b *ResourceBudget) Used() int64 { return b.used.Load() }
 
 // UsedBy returns the amount that a client's address holds.
-func (b *ResourceBudget) UsedBy(client Source) int64 {
+func (b *ResourceBudget) UsedBy(client ClientSource) int64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.held[client.Address]
 }
 
 // add adds n to what a client holds. The caller holds b.mu.
-func (b *ResourceBudget) add(from Source, n int64) {
+func (b *ResourceBudget) add(from ClientSource, n int64) {
 	if b.held == nil {
 		b.held = map[netip.Prefix]int64{}
 	}
@@ -111,7 +111,7 @@ func (b *ResourceBudget) add(from Source, n int64) {
 // Reservation is not safe for concurrent use.
 type Reservation struct {
 	Budget *ResourceBudget
-	From   Source
+	From   ClientSource
 	size   int64
 }
 

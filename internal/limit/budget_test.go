@@ -16,7 +16,7 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 	const total = 1000
 
 	// fill takes all that one source can get.
-	fill := func(b *ResourceBudget, from Source) (got int64) {
+	fill := func(b *ResourceBudget, from ClientSource) (got int64) {
 		for b.Acquire(from, 1) == nil {
 			got++
 		}
@@ -25,9 +25,9 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 
 	for what, addr := range map[string]string{"addresses": "192.0.2.%d", "a /48 each": "2001:db8:%x::1"} {
 		b := &ResourceBudget{Total: total, Share: total, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
-		taken := map[Source]int64{}
+		taken := map[ClientSource]int64{}
 		for i := range 20 {
-			from := SourceOf(netip.MustParseAddr(fmt.Sprintf(addr, i+1)))
+			from := ClientSourceOf(netip.MustParseAddr(fmt.Sprintf(addr, i+1)))
 			taken[from] = fill(b, from)
 			if taken[from] == 0 {
 				t.Fatalf("%s: client %d gets nothing, with %d of %d in use", what, i+1, b.Used(), total)
@@ -46,16 +46,16 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 	// wire.SiteShares times an address's share.
 	b := &ResourceBudget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 	for i := range 200 {
-		fill(b, SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
+		fill(b, ClientSourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:1:%x::1", i))))
 	}
 
 	if got := b.Used(); got != 10*wire.SiteShares {
 		t.Errorf("a /48 got %d, want %d times the share of an address", got, wire.SiteShares)
 	}
-	if got := fill(b, Source{Exempt: true}); got != total-10*wire.SiteShares {
+	if got := fill(b, ClientSource{Exempt: true}); got != total-10*wire.SiteShares {
 		t.Errorf("an exempt client got %d, want all that is left", got)
 	}
-	if err := b.Acquire(Source{Exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
+	if err := b.Acquire(ClientSource{Exempt: true}, 1); registry.KindOf(err) != registry.Unavailable {
 		t.Errorf("Take from an exhausted budget: got %v, want Unavailable", err)
 	}
 }

@@ -24,7 +24,7 @@ func NewRateLimiter(tokensPerSecond, burst float64) *RateLimiter {
 }
 
 // Take consumes the client's tokens and returns 0. If there are too few, it consumes nothing and returns how long to wait.
-func (r *RateLimiter) Take(client Source, tokens float64, now time.Time) (wait time.Duration) {
+func (r *RateLimiter) Take(client ClientSource, tokens float64, now time.Time) (wait time.Duration) {
 	if r == nil || client.Exempt {
 		return 0
 	}
@@ -40,7 +40,7 @@ func (r *RateLimiter) Take(client Source, tokens float64, now time.Time) (wait t
 }
 
 // Refund returns tokens to the client. A negative number takes that many tokens instead, even beyond the limit.
-func (r *RateLimiter) Refund(client Source, tokens float64, now time.Time) {
+func (r *RateLimiter) Refund(client ClientSource, tokens float64, now time.Time) {
 	if r == nil || client.Exempt {
 		return
 	}
@@ -56,10 +56,10 @@ func (r *RateLimiter) ClientsAtLimit(now time.Time) (clients []netip.Prefix) {
 		return nil
 	}
 	for _, addr := range r.address.exhausted(now) {
-		clients = append(clients, SourceOf(addr).Address)
+		clients = append(clients, ClientSourceOf(addr).Address)
 	}
 	for _, addr := range r.site.exhausted(now) {
-		clients = append(clients, SourceOf(addr).Site)
+		clients = append(clients, ClientSourceOf(addr).Site)
 	}
 	slices.SortFunc(clients, netip.Prefix.Compare)
 	return clients

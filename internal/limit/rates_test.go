@@ -94,8 +94,8 @@ func TestRateLimitAppliesToWholeIPv6Site(t *testing.T) {
 	t.Parallel()
 	r := NewRateLimiter(1, 2) // an address gets 1 token a second, and a burst of 2
 	now := time.Unix(1e9, 0)
-	from := func(site, network int) Source {
-		return SourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))
+	from := func(site, network int) ClientSource {
+		return ClientSourceOf(netip.MustParseAddr(fmt.Sprintf("2001:db8:%x:%x::1", site, network)))
 	}
 
 	for i := range 2 * wire.SiteShares {

@@ -44,7 +44,7 @@ type chunkCompressor struct {
 }
 
 // newChunkCompressor returns nil if the memory budget has no room for a compressor. The response is then sent uncompressed.
-func (s *Resources) newChunkCompressor(coding string, from limit.Source) *chunkCompressor {
+func (s *Resources) newChunkCompressor(coding string, from limit.ClientSource) *chunkCompressor {
 	p := &chunkCompressor{resources: s, memory: limit.Reservation{Budget: s.Limits.Memory, From: from}}
 	if p.memory.Resize(CompressorBytes) != nil {
 		return nil

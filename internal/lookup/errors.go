@@ -226,7 +226,7 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 		s.Log.Error("request failed", args...)
 	case c.Request().Context().Err() != nil: // the client may have disconnected
 	case rt.name == wire.PathReady:
-		if wait := s.unreadyLines.Take(limit.Source{}, 1, time.Now()); wait == 0 {
+		if wait := s.unreadyLines.Take(limit.ClientSource{}, 1, time.Now()); wait == 0 {
 			s.Log.Log(context.Background(), requestlog.LogLevelForOutage(w), "not ready", args...)
 		}
 	default:
@@ -244,7 +244,7 @@ func (s *Server) unansweredLevel(w http.ResponseWriter, err error) slog.Level {
 
 // failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
 func failureAttrs(requestID string, err error) []any {
-	args := []any{"request_id", requestID, "error", errtext.TextWithDetails(err)}
+	args := []any{"request_id", requestID, "error", errtext.TextWithPrivateDetails(err)}
 	if p, ok := errors.AsType[*panicError](err); ok {
 		args = append(args, "stack", string(p.stack))
 	}

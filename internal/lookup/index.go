@@ -34,13 +34,13 @@ type HomePage struct {
 	Health    readiness.Report
 	Contact   string
 
-	Voters     VoterStatus   // zero on a resolver
-	Checkpoint *Checkpoint   // nil on a resolver, and before a node's first checkpoint
-	Age        time.Duration // age of Checkpoint
+	Voters     VoterStatus         // zero on a resolver
+	Checkpoint *HomePageCheckpoint // nil on a resolver, and before a node's first checkpoint
+	Age        time.Duration       // age of Checkpoint
 }
 
-// Checkpoint is what the home page shows of a node's published checkpoint.
-type Checkpoint struct {
+// HomePageCheckpoint is what the home page shows of a node's published checkpoint.
+type HomePageCheckpoint struct {
 	Size int64
 	Time time.Time
 }

@@ -52,7 +52,7 @@ func newLimits(c Config, m *metrics) *Limits {
 }
 
 // request charges n requests to the client's rate limit. If the limit is exceeded, it returns an error of kind Quota.
-func (l *Limits) request(from limit.Source, n float64) error {
+func (l *Limits) request(from limit.ClientSource, n float64) error {
 	if wait := l.Requests.Take(from, n, time.Now()); wait > 0 {
 		return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
 			Detail: "too many requests from this address: see requestsPerSecond at /.well-known/dcann-registry"}
@@ -62,7 +62,7 @@ func (l *Limits) request(from limit.Source, n float64) error {
 
 // ChargeExtraRequests charges a client's rate limit for extra work that an accepted request has caused. The work counts as the
 // given number of requests. The method calls Refund with a negative number, because Take could fail and Refund cannot.
-func (l *Limits) ChargeExtraRequests(client limit.Source, count int) {
+func (l *Limits) ChargeExtraRequests(client limit.ClientSource, count int) {
 	l.Requests.Refund(client, -float64(count), time.Now())
 }
 

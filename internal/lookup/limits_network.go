@@ -28,7 +28,7 @@ type networkQuota struct {
 	rates *limit.RateLimiter // has a single bucket, keyed by wholeNetwork; nil means no limit
 }
 
-var wholeNetwork limit.Source
+var wholeNetwork limit.ClientSource
 
 // newNetworkQuotas returns the quotas with the longest prefixes first.
 func newNetworkQuotas(limits []NetworkCreationLimit) (all []networkQuota) {

@@ -136,7 +136,7 @@ func (p *ThrottledPage) Send(c *echo.Context, s *Resources, freshness FreshnessH
 		return err
 	}
 	if w.Write(p.Body) == nil { // a failed write means that the client has disconnected
-		_ = w.End()
+		_ = w.FinishResponse()
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ type LineWriter interface {
 	Write(lines []byte) error
 	RunWithoutDeadline(work func())
 	Flush() error
-	End() error
+	FinishResponse() error
 }
 
 // arrayStream is a LineWriter that sends the lines as the elements of one JSON array.
@@ -46,8 +46,8 @@ func (a *arrayStream) Write(lines []byte) error {
 	return a.Stream.Write(lines)
 }
 
-// End closes the array, and completes the response.
-func (a *arrayStream) End() error {
+// FinishResponse closes the array, and completes the response.
+func (a *arrayStream) FinishResponse() error {
 	last := "]"
 	if !a.opened {
 		last = "[]"
@@ -55,7 +55,7 @@ func (a *arrayStream) End() error {
 	if err := a.Stream.Write([]byte(last)); err != nil {
 		return err
 	}
-	return a.Stream.End()
+	return a.Stream.FinishResponse()
 }
 
 // JoinLinesWithCommas converts whole NDJSON lines to comma-separated values, in place.

@@ -245,7 +245,7 @@ func (b *Batch) RenderInChunks() error {
 	running.Wait()
 	switch {
 	case err == nil:
-		_ = b.Out.End()
+		_ = b.Out.FinishResponse()
 	case errors.Is(err, ErrClientGone):
 		return nil
 	}

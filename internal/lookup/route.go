@@ -113,7 +113,7 @@ const announcedKey = "announced"
 
 // withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. Otherwise
 // clients could exhaust the memory budget by announcing bodies and never sending them.
-func (s *Server) withBody(c *echo.Context, rt *Route, from limit.Source) error {
+func (s *Server) withBody(c *echo.Context, rt *Route, from limit.ClientSource) error {
 	h := &limit.Reservation{Budget: s.Limits.Memory, From: from}
 	if err := h.Resize(PendingBodyBytes); err != nil {
 		return err

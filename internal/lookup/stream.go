@@ -40,7 +40,7 @@ var (
 )
 
 // NewCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
-// The caller calls End after the last write, and defers Close.
+// The caller calls FinishResponse after the last write, and defers Close.
 func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 	w := NewResponseStream(c, s.config.WriteTimeout)
 	r := c.Request()
@@ -132,8 +132,8 @@ func (s *Stream) Flush() error {
 	return s.FlushConnection()
 }
 
-// End completes the response, and flushes any remaining data.
-func (s *Stream) End() error {
+// FinishResponse completes the response, and flushes any remaining data.
+func (s *Stream) FinishResponse() error {
 	if _, err := s.send(nil, compressor.Close, s.timeout); err != nil {
 		return err
 	}

@@ -90,7 +90,7 @@ func TestSlowReaderIsCutOffBelowMinimumRate(t *testing.T) {
 				_, _ = rand.NewChaCha8([32]byte{}).Read(text) // random data does not compress
 				err := w.Write(text)
 				if err == nil {
-					err = w.End()
+					err = w.FinishResponse()
 				}
 				if coding := reader.Header().Get("Content-Encoding"); (coding == "gzip") != (test.nodePause > 0) {
 					t.Errorf("got Content-Encoding %q, want gzip = %t", coding, test.nodePause > 0)

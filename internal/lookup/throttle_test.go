@@ -76,7 +76,7 @@ func TestCompressionIsThrottled(t *testing.T) {
 		return 1
 	}
 
-	p := s.newChunkCompressor("gzip", limit.Source{})
+	p := s.newChunkCompressor("gzip", limit.ClientSource{})
 	defer p.memory.Release()
 	if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || !consulted {
 		t.Errorf("compression did not consult the throttle, or failed: %v", err)

@@ -33,7 +33,7 @@ const (
 // NewDialContextFunc or DialAny.
 //
 // A host gets a new connection pool after a 502, 503 or 504, after a request without a response, and after a call to
-// ResetPoolAfterWrongServer. A host that is an IP address has no other machine to try. Such a host gets a new pool only after a
+// MarkResponseFromWrongServer. A host that is an IP address has no other machine to try. Such a host gets a new pool only after a
 // request without a response, because a NAT may have dropped the connection. Only later requests use the new pool. Requests in
 // progress are not disturbed, and none is retried.
 //
@@ -66,7 +66,7 @@ func (p *pool) avoided() []string {
 	return p.failed
 }
 
-// trip is the state of one round trip. It is stored in the request's context, where the dialer and ResetPoolAfterWrongServer find it.
+// trip is the state of one round trip. It is stored in the request's context, where the dialer and MarkResponseFromWrongServer find it.
 type trip struct {
 	failover *failover
 	host     string
@@ -125,9 +125,9 @@ func IsSuccessfulAPIResponse(response *http.Response) bool {
 	return response.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// ResetPoolAfterWrongServer records that a response came from the wrong server, for example from a host's former IP address. With
+// MarkResponseFromWrongServer records that a response came from the wrong server, for example from a host's former IP address. With
 // a failover transport, later requests resolve the host name again, and prefer the host's other addresses.
-func ResetPoolAfterWrongServer(response *http.Response) {
+func MarkResponseFromWrongServer(response *http.Response) {
 	if r := response.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()
 	}

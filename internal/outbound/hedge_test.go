@@ -63,7 +63,7 @@ func TestTransportAvoidsAddressOfWrongServer(t *testing.T) {
 		defer CloseIdleConnections(transport)
 
 		response, first := reachedBy(t.Context(), transport)
-		ResetPoolAfterWrongServer(response)
+		MarkResponseFromWrongServer(response)
 		if response, next := reachedBy(t.Context(), transport); response == nil || next == first {
 			t.Errorf("the next request has reached %q, want another address than %s", next, first)
 		}

@@ -13,7 +13,7 @@ import (
 // replacers are the ways to replace the file "target" in a directory.
 var replacers = map[string]func(dir string) error{
 	"Save":    func(dir string) error { return Save(filepath.Join(dir, "target"), strings.NewReader("new"), Replace) },
-	"Rewrite": func(dir string) error { return Rewrite(filepath.Join(dir, "target"), []byte("new")) },
+	"Rewrite": func(dir string) error { return ReplaceContent(filepath.Join(dir, "target"), []byte("new")) },
 	"Folder.Save": func(dir string) error {
 		root, err := os.OpenRoot(dir)
 		if err != nil {

@@ -27,7 +27,7 @@ type DownloadDir struct {
 
 // Save is like the package's Save function, but supports only Refuse and Replace. It calls fsync only for Replace. A power
 // failure may therefore lose a new file. The user can then run the download command again, which detects the files that differ.
-func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists IfExists) error {
+func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists OverwritePolicy) error {
 	temporary := beside(fileName)
 	file, err := f.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -42,7 +42,7 @@ func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists IfExists
 		unsynced = file.Sync()
 	}
 
-	if _, err := d.finish(CheckFromVerification(unread, ifExists), unsynced); err != nil {
+	if _, err := d.finish(FixedResultCheck(unread, ifExists), unsynced); err != nil {
 		d.Discard()
 		return err
 	}
@@ -53,7 +53,7 @@ func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists IfExists
 	return nil
 }
 
-func (f *DownloadDir) takeName(temporary, name string, existing IfExists) error {
+func (f *DownloadDir) takeName(temporary, name string, existing OverwritePolicy) error {
 	f.naming.Lock()
 	defer f.naming.Unlock()
 

@@ -21,28 +21,28 @@ import (
 	"github.com/dcann/dcann/internal/hostfs"
 )
 
-// IfExists says what to do if the target file already exists.
-type IfExists int
+// OverwritePolicy says what to do if the target file already exists.
+type OverwritePolicy int
 
 // The choices for an existing file.
 const (
-	Refuse   IfExists = iota // keep the old file; Commit fails with fs.ErrExist
-	Replace                  // overwrite the old file; the new file inherits its owner and mode
-	KeepBoth                 // keep the old file; add CheckResult.Time to the new file's name
-	SetAside                 // rename the old file, adding CheckResult.Time to its name
+	Refuse   OverwritePolicy = iota // keep the old file; Commit fails with fs.ErrExist
+	Replace                         // overwrite the old file; the new file inherits its owner and mode
+	KeepBoth                        // keep the old file; add CheckResult.Time to the new file's name
+	SetAside                        // rename the old file, adding CheckResult.Time to its name
 )
 
-// CheckResult is the result of a successful CheckFunc. It tells Commit what to do if the target already exists.
+// CheckResult is the result of a successful FileCheckFunc. It tells Commit what to do if the target already exists.
 type CheckResult struct {
-	Existing IfExists
+	Existing OverwritePolicy
 	Time     time.Time
 }
 
-// CheckFunc validates the finished draft at path. If it returns an error, Commit changes no file.
-type CheckFunc func(path string) (CheckResult, error)
+// FileCheckFunc validates the finished draft at path. If it returns an error, Commit changes no file.
+type FileCheckFunc func(path string) (CheckResult, error)
 
-// CheckFromVerification returns a CheckFunc for content that was verified while it was written. verifyErr is the result of that verification.
-func CheckFromVerification(verifyErr error, ifExists IfExists) CheckFunc {
+// FixedResultCheck returns a FileCheckFunc for content that was verified while it was written. verifyErr is the result of that verification.
+func FixedResultCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
@@ -86,7 +86,7 @@ func (d *PendingFile) Discard() {
 
 // Commit syncs, closes and checks the draft, and renames it to its target. With KeepBoth, Commit returns the timestamped name of
 // the new file. With SetAside, it returns the timestamped name of the old file.
-func (d *PendingFile) Commit(check CheckFunc) (timestampedName string, _ error) {
+func (d *PendingFile) Commit(check FileCheckFunc) (timestampedName string, _ error) {
 	d.inheritAccess(d.target)
 	unsynced := d.file.Sync()
 	verdict, err := d.finish(check, unsynced)
@@ -109,7 +109,7 @@ func (d *PendingFile) Commit(check CheckFunc) (timestampedName string, _ error) 
 
 // finish closes the draft, and runs check unless a write, the sync or the close failed. The argument "unsynced" is the error from
 // the sync.
-func (d *PendingFile) finish(check CheckFunc, unsynced error) (CheckResult, error) {
+func (d *PendingFile) finish(check FileCheckFunc, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)
 	}
@@ -118,19 +118,19 @@ func (d *PendingFile) finish(check CheckFunc, unsynced error) (CheckResult, erro
 
 // Save writes content to path. The content reader must verify its own data, and return an error instead of io.EOF if the data
 // is incomplete.
-func Save(path string, content io.Reader, ifExists IfExists) error {
+func Save(path string, content io.Reader, ifExists OverwritePolicy) error {
 	d, err := NewDraft(path)
 	if err != nil {
 		return err
 	}
 	defer d.Discard()
 	_, err = io.Copy(d, content)
-	_, err = d.Commit(CheckFromVerification(err, ifExists))
+	_, err = d.Commit(FixedResultCheck(err, ifExists))
 	return err
 }
 
-// Rewrite replaces the content of an existing regular file. The path may be a symbolic link to the file.
-func Rewrite(path string, content []byte) error {
+// ReplaceContent replaces the content of an existing regular file. The path may be a symbolic link to the file.
+func ReplaceContent(path string, content []byte) error {
 	info, err := os.Stat(path)
 	if err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// Disk tracks the errors of the store's disk. It is safe for concurrent use.
-type Disk struct {
+// DiskMonitor tracks the errors of the store's disk. It is safe for concurrent use.
+type DiskMonitor struct {
 	fs     vfs.FS
 	dir    string
 	report func(error) // called when the disk begins to fail; never nil
@@ -36,7 +36,7 @@ type Disk struct {
 }
 
 // owns reports whether a file or directory belongs to the store.
-func (d *Disk) owns(name string) bool {
+func (d *DiskMonitor) owns(name string) bool {
 	rest, below := strings.CutPrefix(name, d.dir)
 	return below && (rest == "" || os.IsPathSeparator(rest[0]))
 }
@@ -44,13 +44,13 @@ func (d *Disk) owns(name string) bool {
 // retryInterval is the interval between retries on a full disk, and the delay before any other error is returned.
 const retryInterval = 200 * time.Millisecond
 
-// New returns the Disk of the store in dir. It calls onFailure, which must not block, whenever the disk begins to fail.
-func New(fs vfs.FS, dir string, readOnly bool, onFailure func(error)) *Disk {
-	return &Disk{fs: fs, dir: dir, readOnly: readOnly, report: onFailure, failing: make(chan struct{}), closed: make(chan struct{})}
+// New returns the DiskMonitor of the store in dir. It calls onFailure, which must not block, whenever the disk begins to fail.
+func New(fs vfs.FS, dir string, readOnly bool, onFailure func(error)) *DiskMonitor {
+	return &DiskMonitor{fs: fs, dir: dir, readOnly: readOnly, report: onFailure, failing: make(chan struct{}), closed: make(chan struct{})}
 }
 
-// Configure sets the file system and the event listener of the store's options.
-func (d *Disk) Configure(o *pebble.Options) {
+// ConfigurePebble sets the file system and the event listener of the store's options.
+func (d *DiskMonitor) ConfigurePebble(o *pebble.Options) {
 	o.FS = tableBufferFS{FS: &retryFS{FS: d.fs, disk: d}, closing: d.closed}
 	o.EventListener = &pebble.EventListener{
 		BackgroundError: func(err error) {
@@ -70,21 +70,21 @@ func (d *Disk) Configure(o *pebble.Options) {
 }
 
 // CorruptionError returns an error that names the first corrupt file found by a read, or nil.
-func (d *Disk) CorruptionError() error {
+func (d *DiskMonitor) CorruptionError() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.damage
 }
 
 // WriteFailure returns the current error, and a channel that is closed as soon as there is an error.
-func (d *Disk) WriteFailure() (failing <-chan struct{}, err error) {
+func (d *DiskMonitor) WriteFailure() (failing <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.failing, d.err
 }
 
 // fail records a write error. It reports only the first error after a healthy period.
-func (d *Disk) fail(err error) {
+func (d *DiskMonitor) fail(err error) {
 	d.mu.Lock()
 	first := d.err == nil
 	d.err = err
@@ -100,7 +100,7 @@ func (d *Disk) fail(err error) {
 	}
 }
 
-func (d *Disk) recordDamage(err error) {
+func (d *DiskMonitor) recordDamage(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.damage == nil {
@@ -110,14 +110,14 @@ func (d *Disk) recordDamage(err error) {
 
 // succeeded clears the error, unless an operation is still waiting for space. It is called after each successful flush, and after
 // an operation that had to wait for space.
-func (d *Disk) succeeded() {
+func (d *DiskMonitor) succeeded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.clearError()
 }
 
-// clearError does the work of Disk.succeeded. The caller holds d.mu.
-func (d *Disk) clearError() {
+// clearError does the work of DiskMonitor.succeeded. The caller holds d.mu.
+func (d *DiskMonitor) clearError() {
 	if d.err != nil && d.waiting == 0 {
 		d.err = nil
 		d.failing = make(chan struct{})
@@ -125,7 +125,7 @@ func (d *Disk) clearError() {
 }
 
 // Close aborts all retries, and waits for the probes.
-func (d *Disk) Close() {
+func (d *DiskMonitor) Close() {
 	d.mu.Lock()
 	if !d.isClosed() {
 		close(d.closed)
@@ -135,7 +135,7 @@ func (d *Disk) Close() {
 	d.probes.Wait()
 }
 
-func (d *Disk) isClosed() bool {
+func (d *DiskMonitor) isClosed() bool {
 	select {
 	case <-d.closed:
 		return true
@@ -145,7 +145,7 @@ func (d *Disk) isClosed() bool {
 }
 
 // pause waits for retryInterval. It returns false if the store is being closed.
-func (d *Disk) pause() bool {
+func (d *DiskMonitor) pause() bool {
 	select {
 	case <-d.closed:
 		return false
@@ -155,7 +155,7 @@ func (d *Disk) pause() bool {
 }
 
 // do runs op, and retries it while the disk is full. It records every error except os.ErrExist and os.ErrNotExist.
-func (d *Disk) do(op func() error) error {
+func (d *DiskMonitor) do(op func() error) error {
 	err := op()
 	if err == nil || errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
 		return err
@@ -179,7 +179,7 @@ func (d *Disk) do(op func() error) error {
 }
 
 // once runs op without retrying. It records an error, and returns it after a delay.
-func (d *Disk) once(op func() error) error {
+func (d *DiskMonitor) once(op func() error) error {
 	err := op()
 	if err != nil {
 		d.fail(err)
@@ -188,7 +188,7 @@ func (d *Disk) once(op func() error) error {
 	return err
 }
 
-func (d *Disk) addWaiting(n int) {
+func (d *DiskMonitor) addWaiting(n int) {
 	d.mu.Lock()
 	d.waiting += n
 	d.mu.Unlock()

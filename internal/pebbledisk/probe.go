@@ -20,7 +20,7 @@ const (
 )
 
 // startProbing starts awaitRecovery when the disk has just begun to fail. The caller holds d.mu.
-func (d *Disk) startProbing() {
+func (d *DiskMonitor) startProbing() {
 	if d.readOnly || d.isClosed() {
 		return
 	}
@@ -32,7 +32,7 @@ func (d *Disk) startProbing() {
 // awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes
 // or the error is cleared. The argument "outage" is the value of d.failing when the error began. That channel identifies the
 // outage, because clearing the error replaces d.failing.
-func (d *Disk) awaitRecovery(outage chan struct{}) {
+func (d *DiskMonitor) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()
 		recovered := d.failing != outage
@@ -58,7 +58,7 @@ func (d *Disk) awaitRecovery(outage chan struct{}) {
 }
 
 // CheckWritable creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
-func (d *Disk) CheckWritable() error {
+func (d *DiskMonitor) CheckWritable() error {
 	path := d.fs.PathJoin(d.dir, probeFile)
 	file, err := d.fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // must get the error immediately.
 type retryFS struct {
 	vfs.FS
-	disk *Disk
+	disk *DiskMonitor
 }
 
 func (p *retryFS) Unwrap() vfs.FS { return p.FS }
@@ -78,7 +78,7 @@ func (p *retryFS) MkdirAll(dir string, perm os.FileMode) error {
 // retryFile is a file opened for writing, or a directory opened to sync it.
 type retryFile struct {
 	vfs.File
-	disk *Disk
+	disk *DiskMonitor
 }
 
 // Write implements io.Writer. After a partial write to a full disk it continues with the rest of b.

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// maxExpiryNotice is the longest advance warning that CheckValidity gives of a certificate's expiry. The warning fires the alert
+// maxExpiryNotice is the longest advance warning that ValidityAt gives of a certificate's expiry. The warning fires the alert
 // DcannCertificateExpires.
 const maxExpiryNotice = 14 * 24 * time.Hour
 
-// CheckValidity reports whether cert is valid at the given time. It also returns a warning if the certificate is invalid or
+// ValidityAt reports whether cert is valid at the given time. It also returns a warning if the certificate is invalid or
 // expires soon. The warning completes a sentence that begins with "the certificate".
 //
 // A short-lived certificate gets the warning only in the last quarter of its lifetime, because automatic renewal usually happens
 // when a third of the lifetime is left.
-func CheckValidity(cert *x509.Certificate, now time.Time) (warning string, valid bool) {
+func ValidityAt(cert *x509.Certificate, now time.Time) (warning string, valid bool) {
 	end := cert.NotAfter.UTC().Format(time.RFC3339)
 	notice := min(maxExpiryNotice, cert.NotAfter.Sub(cert.NotBefore)/4)
 

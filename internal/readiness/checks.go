@@ -17,33 +17,33 @@ import (
 // ErrStarting is reported by a check that has no result yet. It is not logged.
 var ErrStarting = errors.New("is starting")
 
-// Level is the severity of a check's problems.
-type Level string
+// Severity is the severity of a check's problems.
+type Severity string
 
 // The levels.
 const (
-	Note Level = "note" // informational: the condition may be intended
-	Warn Level = "warn" // the server stays in service, but needs attention
-	Fail Level = "fail" // the server is not ready, and must get no requests
+	Note Severity = "note" // informational: the condition may be intended
+	Warn Severity = "warn" // the server stays in service, but needs attention
+	Fail Severity = "fail" // the server is not ready, and must get no requests
 )
 
 // Check is the current result of one named readiness check. It passes if Problems is empty.
 type Check struct {
 	Name  string // must be unique in its list, and must not change, because operators alert on it
-	Level Level
+	Level Severity
 	// Problems are public, except on an organisation's server. Use errtext.AddPrivateDetails to hide hosts and paths.
 	Problems []error
 	OwnAlert bool // true if a dedicated metric reports these problems; dcann_warning then ignores them
 }
 
 // Check returns a check of this level. Its problems are the errors that are not nil.
-func (l Level) Check(name string, problemsOrNil ...error) Check {
+func (l Severity) Check(name string, problemsOrNil ...error) Check {
 	problems := slices.DeleteFunc(slices.Clone(problemsOrNil), func(err error) bool { return err == nil })
 	return Check{Name: name, Level: l, Problems: problems}
 }
 
 // NewCheckFromMessages is like Check, for plain messages without a cause code. It ignores empty strings.
-func (l Level) NewCheckFromMessages(name string, problemMessages ...string) Check {
+func (l Severity) NewCheckFromMessages(name string, problemMessages ...string) Check {
 	c := l.Check(name)
 	for _, text := range problemMessages {
 		if text != "" {
@@ -55,7 +55,7 @@ func (l Level) NewCheckFromMessages(name string, problemMessages ...string) Chec
 
 // NewConditionalCheck returns a check of this level. If failed is true, the check has one problem, with the given
 // message. Otherwise the check passes.
-func (l Level) NewConditionalCheck(name string, failed bool, failureMessage string) Check {
+func (l Severity) NewConditionalCheck(name string, failed bool, failureMessage string) Check {
 	if !failed {
 		return l.Check(name)
 	}
@@ -94,11 +94,11 @@ func JoinProblems(problems []error) (joined error) {
 }
 
 // DetailedMessages returns the messages of all problems at the given level, including their private details.
-func (l CheckList) DetailedMessages(level Level) (texts []string) {
+func (l CheckList) DetailedMessages(level Severity) (texts []string) {
 	for _, c := range l {
 		for _, err := range c.Problems {
 			if c.Level == level {
-				texts = append(texts, strings.ToValidUTF8(errtext.TextWithDetails(err), "?")) // sent to other nodes, so it must be UTF-8
+				texts = append(texts, strings.ToValidUTF8(errtext.TextWithPrivateDetails(err), "?")) // sent to other nodes, so it must be UTF-8
 			}
 		}
 	}

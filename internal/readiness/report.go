@@ -39,7 +39,7 @@ type Report struct {
 // Finding is one problem that a check has found.
 type Finding struct {
 	Check string      `json:"name"`
-	Level Level       `json:"level"`
+	Level Severity    `json:"level"`
 	Cause cause.Cause `json:"cause,omitzero"`
 	Text  string      `json:"text"`
 }

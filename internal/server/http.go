@@ -31,7 +31,7 @@ type Parts struct {
 	Checks func() readiness.CheckList
 	// FaultLevel is the readiness level that is reported if an ssh-agent fails to sign, or if an organisation's server has a
 	// damaged cache. The default is readiness.Fail.
-	FaultLevel readiness.Level
+	FaultLevel readiness.Severity
 	// AgentKeys are the server's keys in an ssh-agent.
 	AgentKeys []jws.PrivateKey
 	// Alive returns an error if the server hangs.
@@ -53,8 +53,8 @@ type Parts struct {
 	OwnProbes prometheus.Registerer
 }
 
-// AsJob adapts a function that runs until its context is done, and cannot fail, for use as Parts.Run or in Parts.Jobs.
-func AsJob(run func(context.Context)) func(context.Context) error {
+// JobThatCannotFail adapts a function that runs until its context is done, and cannot fail, for use as Parts.Run or in Parts.Jobs.
+func JobThatCannotFail(run func(context.Context)) func(context.Context) error {
 	return func(ctx context.Context) error { run(ctx); return nil }
 }
 
@@ -110,7 +110,7 @@ func (h *HTTP) Run(parent context.Context) error {
 		jobs = append(jobs, h.parts.Run)
 	}
 	if len(h.signers.keys) > 0 {
-		jobs = append(jobs, AsJob(h.signers.run))
+		jobs = append(jobs, JobThatCannotFail(h.signers.run))
 	}
 	listens := h.Listener.URL() != ""
 	if listens {
@@ -160,7 +160,7 @@ func (h *HTTP) Ready() <-chan struct{}  { return h.ready }
 func (h *HTTP) Broken() <-chan struct{} { return h.broken }
 func (h *HTTP) Reload()                 { h.Listener.TriggerCertificateReload() }
 
-func (h *HTTP) Alive(context.Context) error {
+func (h *HTTP) CheckLiveness(context.Context) error {
 	if h.parts.Alive == nil {
 		return nil
 	}

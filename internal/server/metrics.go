@@ -20,7 +20,7 @@ func (h *HTTP) monitor(metrics prometheus.Registerer) {
 func (h *HTTP) collect(s metric.SampleWriter) {
 	s.Gauge("dcann_build_info", "1, with the release that runs.", 1, "version", h.Version)
 
-	free, _ := vfsutil.FreeSpace(h.Listener.DataDir()) // 0 after an error
+	free, _ := vfsutil.FreeBytes(h.Listener.DataDir()) // 0 after an error
 	s.Gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(free))
 	if cert := h.Listener.Certificate(); cert != nil {
 		s.Gauge("dcann_certificate_expiry_timestamp_seconds", "When the first certificate of the HTTPS chain expires.",

@@ -28,8 +28,8 @@ type Server interface {
 	Ready() <-chan struct{}
 	// Broken is closed when the server has failed permanently. Run should then return.
 	Broken() <-chan struct{}
-	// Alive is the watchdog's liveness check. It returns an error, or blocks, while the server is hung.
-	Alive(context.Context) error
+	// CheckLiveness is the watchdog's liveness check. It returns an error, or blocks, while the server is hung.
+	CheckLiveness(context.Context) error
 	// Reload tells the server to check for new certificates. It does not block.
 	Reload()
 	Addresses() Addresses
@@ -108,7 +108,7 @@ func Run(ctx context.Context, p *Process, openServer func(context.Context) (Serv
 
 	var supervision sync.WaitGroup
 	var unannounced error
-	supervision.Go(func() { manager.PingWatchdog(ctx, s.Alive) })
+	supervision.Go(func() { manager.PingWatchdog(ctx, s.CheckLiveness) })
 	supervision.Go(func() {
 		unannounced = p.supervise(ctx, s, manager, hangups)
 		// Stop if the ready file could not be written, because nobody would learn that the server is ready.

@@ -50,7 +50,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 					}
 				}
 				parts := &Parts{
-					Run: AsJob(func(ctx context.Context) {
+					Run: JobThatCannotFail(func(ctx context.Context) {
 						<-ctx.Done()
 						step("run")
 					}),

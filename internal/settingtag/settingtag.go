@@ -23,15 +23,15 @@ import (
 // Field is one setting.
 type Field struct {
 	Name  string        // flag name: tls-cert for TLSCert, unless the `flag` tag overrides it
-	Value reflect.Value // settable if Fields was given a pointer
+	Value reflect.Value // settable if TaggedFields was given a pointer
 	Tag   reflect.StructTag
 }
 
 // wordBreak matches the letters on both sides of a word boundary in a camel-case name.
 var wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])`)
 
-// Fields returns the fields that have a `help`, `default` or `setting` tag, in declaration order.
-func Fields(settings any) (all []Field) {
+// TaggedFields returns the fields that have a `help`, `default` or `setting` tag, in declaration order.
+func TaggedFields(settings any) (all []Field) {
 	value := reflect.Indirect(reflect.ValueOf(settings))
 	for _, field := range reflect.VisibleFields(value.Type()) {
 		if cmp.Or(field.Tag.Get("help"), field.Tag.Get("default"), field.Tag.Get("setting")) == "" {
@@ -57,7 +57,7 @@ func (f Field) ApplyDefault() {
 
 // WithDefaults returns a copy of a struct with each zero setting replaced by its default.
 func WithDefaults[T any](settings T) T {
-	for _, f := range Fields(&settings) {
+	for _, f := range TaggedFields(&settings) {
 		f.ApplyDefault()
 	}
 	return settings
@@ -66,7 +66,7 @@ func WithDefaults[T any](settings T) T {
 // Validate returns an error for the first numeric setting that is out of bounds. It does not apply defaults, so the caller
 // decides whether 0 means the default or is a mistake.
 func Validate(settings any) error {
-	for _, f := range Fields(settings) {
+	for _, f := range TaggedFields(settings) {
 		isUnset := f.Value.IsZero() && f.HasDefaultInHelpText()
 		if !f.IsNumber() || isUnset || f.isOff() {
 			continue
@@ -126,7 +126,7 @@ func (f Field) checkBounds() (advice string) {
 // "set".
 func ClusterWideValues(settings any) map[string]string {
 	texts := map[string]string{}
-	for _, f := range Fields(settings) {
+	for _, f := range TaggedFields(settings) {
 		switch {
 		case !f.HasOption("shared"):
 		case f.HasOption("path") && !f.Value.IsZero():

@@ -31,7 +31,7 @@ type example struct {
 
 func TestSettingsAreNamedInKebabCase(t *testing.T) {
 	var got []string
-	for _, f := range Fields(example{}) {
+	for _, f := range TaggedFields(example{}) {
 		got = append(got, f.Name)
 	}
 	want := []string{"rate", "cache", "tls-cert", "node-ca", "peer", "keep", "remove", "poll", "delay", "days", "share"}

@@ -7,29 +7,29 @@ import (
 	"time"
 )
 
-// Activity records when data last arrived from a peer. The zero value is ready to use. It is safe for concurrent use.
-type Activity struct {
+// PeerActivity records when data last arrived from a peer. The zero value is ready to use. It is safe for concurrent use.
+type PeerActivity struct {
 	mu   sync.Mutex
 	last time.Time
 }
 
 // Touch records that data has just arrived.
-func (a *Activity) Touch() {
+func (a *PeerActivity) Touch() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.last = time.Now()
 }
 
 // IdleFor returns the time since the last call to Touch.
-func (a *Activity) IdleFor() time.Duration {
+func (a *PeerActivity) IdleFor() time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return time.Since(a.last)
 }
 
-// WithIdleTimeout returns a context that is cancelled once all activities have been idle for the timeout. Idle time before this
+// CancelWhenPeersIdle returns a context that is cancelled once all activities have been idle for the timeout. Idle time before this
 // call does not count. The cancellation's cause wraps a stall.UnresponsiveError and context.DeadlineExceeded. Call stop when the wait is over.
-func WithIdleTimeout(ctx context.Context, timeout time.Duration, peerActivities ...*Activity) (_ context.Context, stop func()) {
+func CancelWhenPeersIdle(ctx context.Context, timeout time.Duration, peerActivities ...*PeerActivity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 
 	var mu sync.Mutex // guards the clock variable, and serializes its Reset and Stop

@@ -21,9 +21,9 @@ func IsStallError(err error) bool {
 	return ok
 }
 
-// StartPeriodic calls task repeatedly, and pauses before each call. It ends when ctx is done or the returned "stop" function is
+// StartPeriodicTask calls task repeatedly, and pauses before each call. It ends when ctx is done or the returned "stop" function is
 // called. That function waits for task to return, and must be called only once.
-func StartPeriodic(ctx context.Context, pause time.Duration, task func(context.Context)) (stop func()) {
+func StartPeriodicTask(ctx context.Context, pause time.Duration, task func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {
 		task(ctx)
@@ -56,12 +56,12 @@ func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(contex
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &PingWatcher{cause: func() error { return context.Cause(ctx) }}
 
-	stopCounting := StartPeriodic(ctx, timeout/steps, func(context.Context) {
+	stopCounting := StartPeriodicTask(ctx, timeout/steps, func(context.Context) {
 		if w.silent.Add(1) >= steps {
 			cancel(UnresponsiveError(timeout))
 		}
 	})
-	stopPinging := StartPeriodic(ctx, timeout/steps, func(ctx context.Context) {
+	stopPinging := StartPeriodicTask(ctx, timeout/steps, func(ctx context.Context) {
 		if ping(ctx) == nil {
 			w.silent.Store(0)
 		}

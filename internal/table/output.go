@@ -208,7 +208,7 @@ func (o *Output) Save(finishedRows []Row, callerCounters map[string]int, now tim
 func (o *Output) Close(allRowsDone bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if allRowsDone {
-		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.CheckFromVerification(nil, outfile.Replace))
+		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.FixedResultCheck(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()
 		}

@@ -29,12 +29,12 @@ func RetryUntilOK(t testing.TB, try func() error) {
 func RetryUntilOKWithin(t testing.TB, timeout time.Duration, try func() error) {
 	t.Helper()
 	// Do not use t.Context, which is already cancelled when t's cleanups run.
-	if err := Poll(context.Background(), timeout, try); err != nil {
+	if err := PollUntilOK(context.Background(), timeout, try); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// ConditionAsErrorFunc adapts condition() for Poll. While condition() is false, the returned function fails with an error that
+// ConditionAsErrorFunc adapts condition() for PollUntilOK. While condition() is false, the returned function fails with an error that
 // includes the description.
 func ConditionAsErrorFunc(description string, condition func() bool) func() error {
 	return func() error {
@@ -45,9 +45,9 @@ func ConditionAsErrorFunc(description string, condition func() bool) func() erro
 	}
 }
 
-// Poll calls try() on the caller's goroutine until it returns nil. When the timeout expires or ctx is done, Poll returns an error
-// that wraps the last attempt's error. In a synctest bubble, Poll uses the bubble's clock.
-func Poll(ctx context.Context, timeout time.Duration, try func() error) error {
+// PollUntilOK calls try() on the caller's goroutine until it returns nil. When the timeout expires or ctx is done, PollUntilOK returns an error
+// that wraps the last attempt's error. In a synctest bubble, PollUntilOK uses the bubble's clock.
+func PollUntilOK(ctx context.Context, timeout time.Duration, try func() error) error {
 	for began := time.Now(); ; {
 		tried := time.Now()
 		err := try()

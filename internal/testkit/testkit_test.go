@@ -33,13 +33,13 @@ func TestPollingEndsOnSuccessOrTimeout(t *testing.T) {
 
 		began := time.Now()
 		never := func() error { return io.EOF }
-		if err := Poll(t.Context(), time.Minute, never); !errors.Is(err, io.EOF) || time.Since(began).Round(time.Second) != time.Minute {
+		if err := PollUntilOK(t.Context(), time.Minute, never); !errors.Is(err, io.EOF) || time.Since(began).Round(time.Second) != time.Minute {
 			t.Errorf("after %v: got %v, want the last error after a minute", time.Since(began), err)
 		}
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := Poll(ctx, time.Minute, never); !errors.Is(err, io.EOF) || !errors.Is(err, context.DeadlineExceeded) {
+		if err := PollUntilOK(ctx, time.Minute, never); !errors.Is(err, io.EOF) || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want the last error and the end of the context", err)
 		}
 	})

@@ -102,8 +102,8 @@ func RemoveTemporaryFiles(dir string) error {
 	return nil
 }
 
-// FreeSpace returns how many bytes an unprivileged process may still write to the file system of dir.
-func FreeSpace(dir string) (uint64, error) {
+// FreeBytes returns how many bytes an unprivileged process may still write to the file system of dir.
+func FreeBytes(dir string) (uint64, error) {
 	disk, err := vfs.Default.GetDiskUsage(dir)
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the free space of %s: %w", dir, err)

@@ -41,7 +41,7 @@ func TestConfusableNamesAreDetected(t *testing.T) {
 		a, b, _ := strings.Cut(pair, "|")
 		all := []*Entry{{ID: "a", Name: a}, {ID: "b", Name: b}}
 		for _, e := range all {
-			if got := NewLookAlikeIndex(all).Find(e); (len(got) == 1) != want {
+			if got := NewLookAlikeIndex(all).FindLookAlikes(e); (len(got) == 1) != want {
 				t.Errorf("%s: %s has the look-alikes %v: expected a match: %t", pair, e.Name, got, want)
 			}
 		}
@@ -58,12 +58,12 @@ func TestFloodOfLookAlikesCannotHideAccreditedName(t *testing.T) {
 	bank.Accreditation.Epoch = 1 // it has been accredited
 	index := NewLookAlikeIndex(append(all, bank))
 
-	if got := index.Find(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {
+	if got := index.FindLookAlikes(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {
 		t.Errorf("the look-alikes are %v: expected %d, with the bank first", got, maxAlike)
 	}
 
 	// The same LEI (Legal Entity Identifier) matches, regardless of the name.
-	if got := index.Find(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
+	if got := index.FindLookAlikes(&Entry{ID: "other", Name: "Other", LEI: "L"}); len(got) != 1 || got[0].By != "LEI" {
 		t.Errorf("with the bank's LEI: %v: expected one match by LEI", got)
 	}
 }
@@ -73,11 +73,11 @@ func TestLookAlikeIndexUsesNewNameAfterRename(t *testing.T) {
 	index := listed.WithOverrides([]*Entry{{ID: "renamed", Name: "Falcon"}, {ID: "new", Name: "Tea Shop"}})
 
 	for name, want := range map[string]int{"Sparkasse": 0, "Falcon": 1, "Tea Shop": 1, "Evergreen": 1} {
-		if got := index.Find(&Entry{ID: "other", Name: name}); len(got) != want {
+		if got := index.FindLookAlikes(&Entry{ID: "other", Name: name}); len(got) != want {
 			t.Errorf("%s has the look-alikes %v, want %d", name, got, want)
 		}
 	}
-	if got := listed.Find(&Entry{ID: "other", Name: "Sparkasse"}); len(got) != 1 {
+	if got := listed.FindLookAlikes(&Entry{ID: "other", Name: "Sparkasse"}); len(got) != 1 {
 		t.Errorf("With has changed the original index: got %v, want the listed name", got)
 	}
 }

@@ -271,7 +271,7 @@ func sameLegalIdentity(a, b *registry.Record) bool {
 
 // CheckNameIsNotDeceptive rejects a deceptive name. A registry can hold such names, because earlier cluster versions accepted them.
 func CheckNameIsNotDeceptive(name string) error {
-	if err := names.Check(name); err != nil {
+	if err := names.CheckNotDeceptive(name); err != nil {
 		return fmt.Errorf("the name %q could deceive: %w; "+
 			"accredit the organisation once it has changed its name (dcann org update --name)", name, err)
 	}

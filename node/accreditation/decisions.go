@@ -160,7 +160,7 @@ func NewDecisionFile(policy registry.Policy, decisions []Decision) (*DecisionFil
 			err = CheckNameIsNotDeceptive(head.Record.Name)
 		}
 		if err == nil {
-			err = names.CheckText(d.Reason)
+			err = names.CheckVisibleText(d.Reason)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("decision %d: %w", i+1, err)
@@ -280,7 +280,7 @@ func unproved(text string) string {
 	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {
 		text = string([]rune(text)[:maxShown]) + "…"
 	}
-	if names.CheckText(text) != nil {
+	if names.CheckVisibleText(text) != nil {
 		return strconv.QuoteToASCII(text)
 	}
 	return text

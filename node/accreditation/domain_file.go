@@ -47,7 +47,7 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 		field, value, _ := strings.Cut(line, ":")
 		value = strings.TrimPrefix(input.TrimSpaceAndQuotes(value), "mailto:")
 		isContact := strings.EqualFold(input.TrimSpaceAndQuotes(field), "contact")
-		if isContact && len(value) <= maxContact && utf8.ValidString(value) && names.CheckText(value) == nil {
+		if isContact && len(value) <= maxContact && utf8.ValidString(value) && names.CheckVisibleText(value) == nil {
 			f.contact = cmp.Or(f.contact, strings.Clone(value)) // cloned, so that the result does not keep the whole file in memory
 		} else if id, err := input.ParseID(line); err == nil {
 			f.listed[id] = true

@@ -33,8 +33,8 @@ func (x LookAlikeIndex) WithOverrides(newer []*Entry) LookAlikeIndex {
 	return x
 }
 
-// Find returns up to maxAlike look-alikes of e, with applicants last.
-func (x LookAlikeIndex) Find(e *Entry) (found []LookAlike) {
+// FindLookAlikes returns up to maxAlike look-alikes of e, with applicants last.
+func (x LookAlikeIndex) FindLookAlikes(e *Entry) (found []LookAlike) {
 	keys := keysOf(e)
 	matches := make([][]*Entry, len(keys))
 	for i, key := range keys {

@@ -173,7 +173,7 @@ func CompareOldestFirst(a, b *Entry) int {
 func (x LookAlikeIndex) PendingEntriesWithLookAlikes(organisations []*Entry) (pending []*Entry) {
 	for _, e := range organisations {
 		if e.Waits != "" {
-			e.Alike = x.Find(e)
+			e.Alike = x.FindLookAlikes(e)
 			pending = append(pending, e)
 		}
 	}

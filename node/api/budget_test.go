@@ -107,7 +107,7 @@ func TestConcurrentRequestsAreLimitedPerAddress(t *testing.T) {
 
 // heldBy returns how much of the budget b an address is using.
 func heldBy(b *limit.ResourceBudget, addr string) int64 {
-	return b.UsedBy(limit.SourceOf(netip.MustParseAddr(addr)))
+	return b.UsedBy(limit.ClientSourceOf(netip.MustParseAddr(addr)))
 }
 
 // Applying a batch's operations may take longer than the deadline for reading its body. The server must not treat the expired
@@ -221,7 +221,7 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 			}
 		}
 
-		from := limit.SourceOf(netip.MustParseAddr("192.0.2.1"))
+		from := limit.ClientSourceOf(netip.MustParseAddr("192.0.2.1"))
 		now := time.Now()
 		burst := 2 * float64(f.writes.config.RequestsPerSecond)
 		if r := f.Limits.Requests; r.Take(from, burst, now) != 0 || r.Take(from, 1, now) == 0 {

@@ -93,7 +93,7 @@ func (s proofHandlers) serveBundles(c *echo.Context, as lookup.ListFormat) error
 func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) error {
 	var size uint64
 	for _, id := range ids {
-		needed, err := s.state.Log().SizeNeededForBundle(id, proof.Query{})
+		needed, err := s.state.Log().PublishedSizeNeededForBundle(id, proof.Query{})
 		if err != nil {
 			return err
 		}

@@ -71,7 +71,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.ThrottledPa
 	for more && p.NextRenderStepSize() > 0 {
 		var entries []state.HistoryEntry
 		var err error
-		if entries, more, err = s.state.History(id, after, p.NextRenderStepSize()); err != nil {
+		if entries, more, err = s.state.RecordHistory(id, after, p.NextRenderStepSize()); err != nil {
 			return err
 		}
 		for i := range entries {

@@ -107,7 +107,7 @@ func TestMetricsScrapesHaveSeparateRateLimit(t *testing.T) {
 			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
 		}
 		scrape("192.0.2.1").want(t, http.StatusOK)
-		f.Limits.Scrapes.Refund(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*lookup.ScrapeBurst, time.Now()) // uses up the allowance
+		f.Limits.Scrapes.Refund(limit.ClientSourceOf(netip.MustParseAddr("192.0.2.1")), -2*lookup.ScrapeBurst, time.Now()) // uses up the allowance
 		scrape("192.0.2.1").problem(t, registry.Quota)
 		scrape("192.0.2.2").want(t, http.StatusOK)
 	})

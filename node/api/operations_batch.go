@@ -109,7 +109,7 @@ func (s *writeHandlers) operationBatch(c *echo.Context) error {
 		}
 	}
 	if w.Write(line) == nil {
-		_ = w.End()
+		_ = w.FinishResponse()
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func checkPrefix(prefix string, p *state.Publication) error {
 		return nil
 	}
 	if p == nil {
-		return state.ErrUnpublished
+		return state.ErrNoPublishedCheckpoint
 	}
 	if _, path, _ := strings.Cut(p.Origin, "/"); prefix != "/"+path {
 		return registry.Errorf(registry.NotFound, "%.80q: this registry serves only the log %s, under /%s", prefix, p.Origin, path)
@@ -84,7 +84,7 @@ func (s proofHandlers) checkpoint(c *echo.Context) error {
 
 	p := s.state.Log().CurrentPublication()
 	if p == nil {
-		return state.ErrUnpublished
+		return state.ErrNoPublishedCheckpoint
 	}
 	if err := checkPrefix(logPrefix(c), p); err != nil {
 		return err
@@ -110,7 +110,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 	}
 
 	prefix := logPrefix(c)
-	t, err := merkle.ParseTile(strings.TrimPrefix(r.URL.Path, prefix+"/"))
+	t, err := merkle.ParseTilePath(strings.TrimPrefix(r.URL.Path, prefix+"/"))
 	if err != nil {
 		return registry.Errorf(registry.NotFound, "%.200v", err)
 	}
@@ -126,7 +126,7 @@ func (s proofHandlers) tile(c *echo.Context) error {
 	err = s.checkCaughtUp(r.Context(), func() (err error) {
 		body, err = s.state.Log().Tile(t)
 		if pending && errors.Is(err, registry.NotFound) {
-			body, err = s.state.Log().PendingTile(t)
+			body, err = s.state.Log().TileIncludingUnpublished(t)
 			cacheControl = lookup.ValueNoStore // no majority has confirmed these hashes yet
 		}
 
@@ -175,7 +175,7 @@ func (s proofHandlers) recordBundle(c *echo.Context) error {
 		}
 	}
 
-	needed := func() (uint64, error) { return s.state.Log().SizeNeededForBundle(id, want) }
+	needed := func() (uint64, error) { return s.state.Log().PublishedSizeNeededForBundle(id, want) }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
@@ -320,7 +320,7 @@ func (s *localState) awaitProvable(ctx context.Context, size uint64) error {
 	case s.awaitPublished(ctx, size):
 		return nil
 	case s.state.Log().CurrentPublication() == nil:
-		return state.ErrUnpublished
+		return state.ErrNoPublishedCheckpoint
 	}
 	return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
 		"if this persists, the leader's server log says why")

@@ -103,7 +103,7 @@ func (s statusHandlers) index(context.Context) lookup.HomePage {
 		page.Countries = []registry.Country{policy.Country}
 	}
 	if p := s.state.Log().CurrentPublication(); p != nil {
-		page.Checkpoint = &lookup.Checkpoint{Size: p.Size, Time: p.Time}
+		page.Checkpoint = &lookup.HomePageCheckpoint{Size: p.Size, Time: p.Time}
 		age := s.config.Clock.Now().Sub(p.Time)
 		page.Age = max(age, 0).Truncate(time.Second)
 	}

@@ -132,7 +132,7 @@ func TestBatchLookupConcurrencyIsBounded(t *testing.T) {
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
-			items, err := s.submitLines(c, &limit.Reservation{Budget: s.Limits.Memory, From: limit.Source{Exempt: true}})
+			items, err := s.submitLines(c, &limit.Reservation{Budget: s.Limits.Memory, From: limit.ClientSource{Exempt: true}})
 			if err != nil {
 				t.Error(err)
 			}

@@ -50,20 +50,20 @@ type Monitor struct {
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// AutoConfirm is called by Check when a warning begins. If AutoConfirm returns true, the Monitor drops the warning and trusts
+	// AutoConfirm is called by CheckClock when a warning begins. If AutoConfirm returns true, the Monitor drops the warning and trusts
 	// the clock, as after ConfirmClock. It always returns true on a development node, and false on a production node. AutoConfirm
-	// must be set before Check is called.
+	// must be set before CheckClock is called.
 	AutoConfirm func(warning string) bool
 
 	// Event receives a message for the operator when a warning begins or ends, except for a warning that AutoConfirm drops. Event
-	// must be set before Check is called.
+	// must be set before CheckClock is called.
 	Event event.Reporter
 
 	mu      sync.Mutex
 	boot    string
 	state   savedState
 	unsaved bool
-	warning warningKind // result of the last Check
+	warning warningKind // result of the last CheckClock
 
 	saving sync.Mutex // held while the file is written
 	path   string
@@ -114,9 +114,9 @@ func NewMonitor(dir, nodeName string, clocks Clocks, lastEntryTime func() regist
 	return w, nil
 }
 
-// Check returns an error of kind Unavailable, with the reason, if the clock is suspect. isLeader is true if this node is the
+// CheckClock returns an error of kind Unavailable, with the reason, if the clock is suspect. isLeader is true if this node is the
 // leader, and so would write the next entry.
-func (w *Monitor) Check(isLeader bool) error {
+func (w *Monitor) CheckClock(isLeader bool) error {
 	now, warning, why, previous := w.update(isLeader)
 	switch {
 	case warning == previous: // nothing new to report

@@ -62,7 +62,7 @@ func (m *machine) do(event string) {
 		}
 		m.start()
 	case "lead":
-		_ = m.watch.Check(asLeader)
+		_ = m.watch.CheckClock(asLeader)
 	case "confirm":
 		m.watch.ConfirmClock()
 	case "majority-agrees":
@@ -121,7 +121,7 @@ func TestMonitorDetectsUnreliableClock(t *testing.T) {
 				m.do(event)
 			}
 
-			err := m.watch.Check(!test.follower)
+			err := m.watch.CheckClock(!test.follower)
 			if (err == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(err), test.want) {
 				t.Errorf("got %v, want the warning %q", err, test.want)
 			}

@@ -70,7 +70,7 @@ func (s *server) applyForeignEntry(leader *node) {
 
 	o := smallState
 	o.FS = s.fs
-	st, err := state.Open(stateDir.Path(), o)
+	st, err := state.Open(stateDir.ActiveStatePath(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func (s *server) corruptRecord() {
 		s.f.t.Fatal(err)
 	}
 
-	db, err := pebble.Open(stateDir.Path(), &pebble.Options{FS: s.fs, DisableWAL: true, Logger: quietLogger{pebble.DefaultLogger}})
+	db, err := pebble.Open(stateDir.ActiveStatePath(), &pebble.Options{FS: s.fs, DisableWAL: true, Logger: quietLogger{pebble.DefaultLogger}})
 	if err != nil {
 		s.f.t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ type Cluster struct {
 	transport     *transport.BaseTransport
 	data          *startup.NodeStorage
 	others        *startup.Peers
-	machine       *fsm.Machine
+	machine       *fsm.StateMachine
 
 	// These parts serve writes and reads.
 	leadership *leadership
@@ -149,7 +149,7 @@ func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshne
 // new node votes and serves reads. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still
 // promoted later. A replica never votes, so AddMember returns as soon as the replica serves reads.
 func (c *Cluster) AddMember(ctx context.Context, member peerrpc.Peer, asReplica bool) error {
-	return c.changer.Join(ctx, member, asReplica)
+	return c.changer.AddNode(ctx, member, asReplica)
 }
 
 // Remove takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when less than a majority
@@ -243,9 +243,9 @@ func (c *Cluster) WitnessObjections() []logsigner.Objection {
 	return c.objections.Active()
 }
 
-// WitnessFailure returns the error of the last cosigning request to the named witness, or nil. Only the leader has this
+// LastWitnessError returns the error of the last cosigning request to the named witness, or nil. Only the leader has this
 // information.
-func (c *Cluster) WitnessFailure(witnessName string) error {
+func (c *Cluster) LastWitnessError(witnessName string) error {
 	return c.publisher.Cosigner.LastWitnessError(witnessName)
 }
 

@@ -84,7 +84,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { // retry, because a comparison may time out
 			if n := f.leader(); n.cfg.Name == s.name { // avoid makeLeader, because the node may be exiting already
-				n.comparer.CompareOnce(t.Context())
+				n.comparer.CompareStatesOnce(t.Context())
 			} else {
 				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 				defer cancel()
@@ -116,7 +116,7 @@ func TestDivergedNodesKeepRunningIfNoMajorityAgrees(t *testing.T) {
 		// The two remaining nodes have different states.
 		f.server(third).halt()
 		testkit.Eventually(t, "the operator is told", func() bool { // retry, because a comparison may time out
-			f.leader().comparer.CompareOnce(t.Context())
+			f.leader().comparer.CompareStatesOnce(t.Context())
 			return messages.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
 		})
 
@@ -290,7 +290,7 @@ func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 
 		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
 		if err := n.CheckReady(); cause.Of(err) != cause.FileDamaged || strings.Contains(err.Error(), "/") ||
-			!strings.Contains(errtext.TextWithDetails(err), ".sst") {
+			!strings.Contains(errtext.TextWithPrivateDetails(err), ".sst") {
 			t.Errorf("Ready: got %v, want an error that names the damaged file", err)
 		}
 

@@ -42,7 +42,7 @@ func (ws *witnessGroup) delay(witness int, d time.Duration) {
 
 func (ws *witnessGroup) hasAllQuorums(n *node) bool {
 	p := n.st.Log().CurrentPublication()
-	return p != nil && ws.trust.IsQuorum(logsigner.CosignedByWitness(ws.trust, p.Checkpoint))
+	return p != nil && ws.trust.IsQuorum(logsigner.CosignatureStatusByWitness(ws.trust, p.Checkpoint))
 }
 
 func TestUnreachableAuditorDelaysOnlyOneCheckpoint(t *testing.T) {
@@ -65,7 +65,7 @@ func TestUnreachableAuditorDelaysOnlyOneCheckpoint(t *testing.T) {
 					n := f.leader()
 					began := time.Now()
 					ws.publishesWithQuorum(t, n)
-					signers := logsigner.CosignedByWitness(ws.trust, n.st.Log().CurrentPublication().Checkpoint)
+					signers := logsigner.CosignatureStatusByWitness(ws.trust, n.st.Log().CurrentPublication().Checkpoint)
 					if took := time.Since(began); took > limit || !signers["w0"] {
 						t.Errorf("got the cosigners %v after %s, want the own witness within %s", signers, took, limit)
 					}

@@ -127,7 +127,7 @@ func (ws *witnessGroup) publishesWithQuorum(t *testing.T, n *node) bool {
 		p := n.st.Log().CurrentPublication()
 		return p != nil && uint64(p.Size) > position
 	})
-	return ws.trust.IsQuorum(logsigner.CosignedByWitness(ws.trust, n.st.Log().CurrentPublication().Checkpoint))
+	return ws.trust.IsQuorum(logsigner.CosignatureStatusByWitness(ws.trust, n.st.Log().CurrentPublication().Checkpoint))
 }
 
 // Two of five witnesses must cosign, and only two work. That is enough, also after a change of leader.
@@ -142,7 +142,7 @@ func TestWitnessQuorumIsReachedDespiteBadWitnesses(t *testing.T) {
 			f.createPassports(f.leader().cfg.Name, 3)
 
 			// Each signature line begins with a dash. Expect the log's signature and two cosignatures.
-			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(logsigner.CosignedByWitness(ws.trust, p.Checkpoint)) {
+			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(logsigner.CosignatureStatusByWitness(ws.trust, p.Checkpoint)) {
 				t.Errorf("want a checkpoint with three signatures and a quorum, got:\n%s", p.Note)
 			}
 			f.server(f.leader().cfg.Name).halt()
@@ -229,7 +229,7 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 		n := start(t, t.TempDir(), ws.configure)
 		testkit.Eventually(t, "the operator is told", func() bool { return ws.messages.count("not published", "too few witnesses") > 0 })
 		const warning = "the log is not published: the leader is waiting for a quorum of witnesses and auditors"
-		if got := n.PublicationWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.TextWithDetails(got), "; w0: ") {
+		if got := n.PublicationWarning(); fmt.Sprint(got) != warning || !strings.Contains(errtext.TextWithPrivateDetails(got), "; w0: ") {
 			t.Errorf("got the warnings %q, want %q with the witness's error as a detail", got, warning)
 		}
 		if ws.signatures() > 0 {

@@ -312,7 +312,7 @@ func (sim *simulation) checkHistories() {
 		if verdict.Undecided {
 			sim.counts.undecided.Add(1)
 		}
-		for _, v := range append(verdict.Violations, sim.ledger.AddAndCheck(&s.trace)...) {
+		for _, v := range append(verdict.Violations, sim.ledger.RecordAndCheckPositions(&s.trace)...) {
 			sim.violated(v.Kind, "%s: %s%s", v.ID, v.Detail, formatEvents(&s.trace))
 		}
 	}
@@ -351,7 +351,7 @@ func (sim *simulation) inspect(all []*subject) {
 			}
 			e := history.RequestEvent{Client: clientCount, Node: srv.name, Action: history.Read, Level: wire.Linearizable, Call: call}
 			standing := map[registry.OpID]bool{}
-			entries, _, err := l.st.History(s.trace.ID, nil, 2*subjectEvents)
+			entries, _, err := l.st.RecordHistory(s.trace.ID, nil, 2*subjectEvents)
 			for _, entry := range entries {
 				standing[entry.Operation.Name] = !entry.Undone
 			}

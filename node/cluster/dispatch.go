@@ -73,7 +73,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	case peerrpc.MethodStateHash:
 		return peerrpc.ServeEncodedRequest(ctx, request, c.hasher.HandleHashRequest)
 	case peerrpc.MethodStateDiffers:
-		return peerrpc.ServeEncodedRequest(ctx, request, func(_ context.Context, r maintenance.StateMismatchRequest) (peerrpc.EmptyMessage, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(_ context.Context, r maintenance.StateMismatchNotice) (peerrpc.EmptyMessage, error) {
 			c.comparer.HandleStateMismatch(from, r)
 			return peerrpc.EmptyMessage{}, nil
 		})

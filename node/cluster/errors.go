@@ -37,7 +37,7 @@ func outcomeUnknownBecause(reason error) error {
 func diskError(reason error) error {
 	err := &registry.Error{
 		Kind:       registry.Unavailable,
-		Detail:     fmt.Sprintf("the registry's disk is full or fails (%s)", errtext.PublicCauseOrFallback(reason)),
+		Detail:     fmt.Sprintf("the registry's disk is full or fails (%s)", errtext.PublicCauseOrLogHint(reason)),
 		RetryAfter: health.DiskFullRetryAfter,
 		Cause:      cmp.Or(cause.Of(reason), cause.DiskError),
 	}

@@ -112,7 +112,7 @@ func (s *server) config(dir string) Config {
 		Clock: steadyClock{}, OpenLog: openQuickLog,
 		OnWait: func(what error) {
 			s.mu.Lock()
-			s.waiting = errtext.TextWithDetails(what)
+			s.waiting = errtext.TextWithPrivateDetails(what)
 			s.mu.Unlock()
 		},
 	}
@@ -141,7 +141,7 @@ func (s *server) open(ctx context.Context, dir string, fs vfs.FS) (*node, error)
 
 	o := smallState
 	o.FS = fs
-	st, err := state.Open(stateDir.Path(), o)
+	st, err := state.Open(stateDir.ActiveStatePath(), o)
 	if err != nil {
 		return nil, err
 	}

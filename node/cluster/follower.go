@@ -34,7 +34,7 @@ type follower struct {
 	raft         *lifecycle.Raft
 	data         *startup.NodeStorage
 	others       *startup.Peers
-	machine      *fsm.Machine
+	machine      *fsm.StateMachine
 	leadership   *leadership
 	reads        *reads
 	freshness    *freshness
@@ -65,7 +65,7 @@ type follower struct {
 // run ticks until the node closes.
 func (f *follower) run() {
 	defer f.renewals.Wait()
-	f.life.Repeat(tickInterval, f.tick)
+	f.life.RepeatUntilClosing(tickInterval, f.tick)
 }
 
 // tick is one round of the loop. It must not wait for other nodes, or countPause would mistake that wait for a process pause.

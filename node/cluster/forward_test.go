@@ -136,7 +136,7 @@ func TestForwardingFailuresAreCounted(t *testing.T) {
 		}
 
 		f := startClusterOn(t, 3, network, inMemory, nil)
-		for _, fault := range []error{errors.New("connection lost"), peerrpc.ErrNotSent} {
+		for _, fault := range []error{errors.New("connection lost"), peerrpc.ErrRequestNotSent} {
 			follower := f.server(f.followers(f.waitSettled())[0]).node()
 			before := follower.Status().ForwardErrors
 			faults <- fault

@@ -68,7 +68,7 @@ func TestLeaderWithHungDiskExits(t *testing.T) {
 		leader.blockAppends(t)
 		_, op := newPassport()
 		go func() { _, _ = leader.Submit(t.Context(), op) }()
-		testkit.Eventually(t, "the log hangs", func() bool { return leader.data.Log.StallDuration() > 0 })
+		testkit.Eventually(t, "the log hangs", func() bool { return leader.data.Log.CurrentStallDuration() > 0 })
 		if guardOff {
 			f.mustMakeNoProgress(name)
 			return

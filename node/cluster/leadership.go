@@ -125,7 +125,7 @@ func (l *leadership) checkedTime() (registry.Millis, error) {
 // clock. It never waits for other nodes, and returns when the node closes.
 func (l *leadership) watchClock() {
 	timeAhead := false
-	l.life.Repeat(clockCheckInterval, func() {
+	l.life.RepeatUntilClosing(clockCheckInterval, func() {
 		timeAhead = l.clocks.LogIfRegistryTimeIsAhead(timeAhead)
 
 		isLeader := l.raft.IsLeader()
@@ -200,7 +200,7 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 		if !errors.Is(err, peerrpc.ErrNoLeader) {
 			return err
 		}
-		if l.others.Alone() || time.Now().After(deadline) {
+		if l.others.IsStandalone() || time.Now().After(deadline) {
 			return l.explainNoLeader(err)
 		}
 

@@ -42,7 +42,7 @@ func (c *Cluster) LocalOverview() wire.Overview {
 // leaderOverview asks the leader for its overview, and falls back to this node's own.
 func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
 	leader := c.raft.LeaderName()
-	if leader == "" || leader == c.cfg.Name || c.others.Alone() {
+	if leader == "" || leader == c.cfg.Name || c.others.IsStandalone() {
 		return c.localOverview()
 	}
 
@@ -81,7 +81,7 @@ func (c *Cluster) localOverview() wire.Overview {
 		node := c.describeMember(member, overview.Leader)
 		received, hasReported := reports[node.Name]
 		if hasReported && !node.Voter {
-			_, node.Lacks = c.eligibility.MayVote(received) // what keeps the nonvoter from being promoted
+			_, node.Lacks = c.eligibility.MayBecomeVoter(received) // what keeps the nonvoter from being promoted
 		}
 
 		// This node sends no report to itself, so build one here.

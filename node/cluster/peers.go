@@ -22,7 +22,7 @@ import (
 // withNetworkCause annotates an error of kind Unavailable with the text of networkCause, and with cause.NoLeader if there is no
 // leader. Any other error, or nil, is returned unchanged.
 func (c *Cluster) withNetworkCause(err error) error {
-	if err == nil || c.others.Alone() || !errors.Is(err, registry.Unavailable) {
+	if err == nil || c.others.IsStandalone() || !errors.Is(err, registry.Unavailable) {
 		return err
 	}
 

@@ -24,7 +24,7 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		var local lifecycle.LastError
 		call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler, name, method string, request []byte) ([]byte, error) {
 			if cutOff.Load() {
-				return nil, fmt.Errorf("%w: %w", peerrpc.ErrNotSent, &net.DNSError{Name: host, Err: "no such host", IsNotFound: true})
+				return nil, fmt.Errorf("%w: %w", peerrpc.ErrRequestNotSent, &net.DNSError{Name: host, Err: "no such host", IsNotFound: true})
 			}
 			return links.Call(ctx, name, method, request)
 		}

@@ -142,13 +142,13 @@ func (p *proposer) keepPaceWithClock(entries int) {
 func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	size := 0
 	for i := range batch {
-		size += batch[i].command.Size()
+		size += batch[i].command.SizeBytes()
 	}
 
 	for len(batch) < p.cfg.BatchCommands {
 		select {
 		case next := <-p.queue:
-			size += next.command.Size()
+			size += next.command.SizeBytes()
 			if size > p.cfg.BatchBytes || next.command.Approval() != nil {
 				return batch, []proposal{next}
 			}

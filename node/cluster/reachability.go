@@ -21,7 +21,7 @@ const reachabilityInterval = 2 * time.Second
 func (c *Cluster) logReachability() {
 	lost := map[raft.ServerID]string{} // the last message logged for each unreachable member
 
-	c.life.Repeat(reachabilityInterval, func() {
+	c.life.RepeatUntilClosing(reachabilityInterval, func() {
 		if c.cfg.NetFault() != nil || c.self.IsRemoved() {
 			return // this node itself is the cause, and a separate event reports that
 		}

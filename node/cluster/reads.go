@@ -22,7 +22,7 @@ type reads struct {
 	life       *lifecycle.Lifetime
 	raft       *lifecycle.Raft
 	others     *startup.Peers
-	machine    *fsm.Machine
+	machine    *fsm.StateMachine
 	leadership *leadership
 
 	leaderRounds   *readRounds // each round calls confirmedCommitIndex

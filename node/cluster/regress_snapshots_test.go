@@ -118,7 +118,7 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	if t.stall.ready != nil && !t.stall.begun.Load() {
 		t.muted.Store(followerInTerm{id, q.Term})
 		ready := testkit.ConditionAsErrorFunc("the receiver", func() bool { return t.stall.ready(string(id)) })
-		if err := testkit.Poll(context.Background(), testkit.WaitTimeout, ready); err != nil {
+		if err := testkit.PollUntilOK(context.Background(), testkit.WaitTimeout, ready); err != nil {
 			return err
 		}
 	}

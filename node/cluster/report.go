@@ -147,7 +147,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	now := f.clocks.ReadBothClocks()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.ReceivedReport{Report: r, At: time.Now(), LeaderTerm: f.raft.CurrentTerm(),
-		ClockAhead: clockAhead, Skew: now.WallClockOffset()})
+		ClockAhead: clockAhead, Skew: now.WallMinusMonotonic()})
 
 	term := f.leadership.Leading()
 	if term == nil {
@@ -195,6 +195,6 @@ func (f *follower) updateHighWaterMarks() map[string]startup.HighWaterMark {
 
 // saveHighWaterMarks writes the members' high-water marks to disk periodically, and once more when the node closes.
 func (f *follower) saveHighWaterMarks() {
-	f.life.Repeat(highWaterSaveInterval, f.data.HighWaterMarks.Save)
+	f.life.RepeatUntilClosing(highWaterSaveInterval, f.data.HighWaterMarks.Save)
 	f.data.HighWaterMarks.Save()
 }

@@ -167,7 +167,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 	c.others.SetHandlers(c.raft.Members, c.dispatch) // from here on, c.dispatch serves RPCs from other nodes
 
 	c.startLocalLoops(filter)
-	if !c.others.Alone() {
+	if !c.others.IsStandalone() {
 		c.startPeerLoops(logger)
 	}
 
@@ -186,10 +186,10 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 }
 
 func openTransport(name string, others *startup.Peers, accepts func(from string) bool) (*transport.BaseTransport, error) {
-	if others.Alone() {
-		return transport.NewLoopback(name), nil
+	if others.IsStandalone() {
+		return transport.NewLoopbackTransport(name), nil
 	}
-	return transport.NewNetwork(others.Links, accepts)
+	return transport.NewNetworkTransport(others.Links, accepts)
 }
 
 // startLocalLoops starts the goroutines that every node runs.
@@ -205,7 +205,7 @@ func (c *Cluster) startLocalLoops(filter *transport.FilteringTransport) {
 	c.life.Go(c.sealer.Run)
 	c.life.Go(c.compactor.Run)
 	c.life.Go(c.health.Run)
-	c.life.Go(func() { c.health.Storage.Run(c.others.Alone()) })
+	c.life.Go(func() { c.health.Storage.Run(c.others.IsStandalone()) })
 	c.life.Go(func() { c.reads.serveRounds(c.reads.leaderRounds, c.reads.confirmedCommitIndex) })
 	c.life.Go(func() { c.reads.serveRounds(c.reads.followerRounds, c.reads.askLeader) })
 
@@ -280,7 +280,7 @@ func (c *Cluster) shutdown() error {
 	c.writes.proposer.close()
 
 	// Hand leadership over, so that the others need not wait for an election timeout.
-	hasOtherVoters := !c.others.Alone() && !c.self.IsSoleVoter()
+	hasOtherVoters := !c.others.IsStandalone() && !c.self.IsSoleVoter()
 	if c.raft.IsLeader() && hasOtherVoters && c.life.Err() == nil {
 		_ = c.handover.TransferToHealthiest(c.life.Context())
 	}
@@ -292,7 +292,7 @@ func (c *Cluster) shutdown() error {
 	raftErr := raftStopped.Error()
 	networkErr := c.others.Close()
 
-	c.life.Wait()
+	c.life.WaitForGoroutines()
 	c.reads.termQueries.close()
 	c.writes.proposer.inFlight.Wait()
 	c.data.Log.RejectFutureWrites(errors.New("the Raft log is closed"))

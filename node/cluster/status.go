@@ -105,7 +105,7 @@ func (c *Cluster) Status() Status {
 
 		LastLogIndex:  c.raft.LastIndex(),
 		LogBytes:      c.data.Log.SizeBytes(),
-		LogStalled:    c.data.Log.StallDuration(),
+		LogStalled:    c.data.Log.CurrentStallDuration(),
 		FreeDiskBytes: c.writes.space.LastFreeBytes(),
 
 		ErasurePending: c.scrubber.OldestUnscrubbedErasureAge(),
@@ -121,7 +121,7 @@ func (c *Cluster) Status() Status {
 		Forwarded:              c.writes.forwarded.Load(),
 		ForwardErrors:          c.writes.forwardErrors.Load(),
 		Pauses:                 c.follower.pauses.Load(),
-		SnapshotsSent:          c.machine.SnapshotStore().SentCount(),
+		SnapshotsSent:          c.machine.SnapshotStore().SentSnapshotCount(),
 		LogWrites:              c.data.Log.WriteLatencies(),
 	}
 
@@ -182,7 +182,7 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{c.self.RemovedError()}
 	}
 	if err := c.life.Err(); err != nil {
-		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrFallback(err)), err.Error())}
+		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrLogHint(err)), err.Error())}
 	}
 
 	// err is the main reason why the node is not ready. The variable "named" holds the ability that err is about. The loop below

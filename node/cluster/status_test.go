@@ -65,7 +65,7 @@ func TestNodeIsReadyOnlyWhenCaughtUpWithLeader(t *testing.T) {
 		release := disk.hangs.shut(t)
 		written := make(chan error, 1)
 		go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
-		testkit.Eventually(t, "a write hangs", func() bool { return log.StallDuration() > 11*time.Millisecond })
+		testkit.Eventually(t, "a write hangs", func() bool { return log.CurrentStallDuration() > 11*time.Millisecond })
 		expectReady(false, "while a log write has hung for more than half of LogStall")
 
 		release()

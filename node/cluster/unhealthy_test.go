@@ -89,7 +89,7 @@ func TestLeaderStepsDownWhenNetworkDropsLargeRPCs(t *testing.T) {
 // For each ability that the health check assesses, persistentFaults must contain a fault that breaks it.
 func TestFaultScenariosCoverEveryHealthCheck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		for _, o := range start(t, t.TempDir(), nil).health.Results() {
+		for _, o := range start(t, t.TempDir(), nil).health.LatestCheckResults() {
 			if !slices.ContainsFunc(persistentFaults, func(f *persistentFault) bool { return f.ability == o.Ability }) {
 				t.Errorf("no lasting fault takes away the ability %q", o.Ability)
 			}

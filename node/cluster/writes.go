@@ -30,7 +30,7 @@ type writes struct {
 	raft       *lifecycle.Raft
 	state      *state.Store
 	others     *startup.Peers
-	machine    *fsm.Machine
+	machine    *fsm.StateMachine
 	leadership *leadership
 	reads      *reads
 	proposer   *proposer

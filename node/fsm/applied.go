@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// ErrClosed is returned by Machine.WaitUntilApplied when the node is closing.
+// ErrClosed is returned by StateMachine.WaitUntilApplied when the node is closing.
 var ErrClosed = errors.New("the node closes")
 
 // appliedIndex is the index of the last entry whose effects are visible in the state. Callers can wait for a later index.

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// Node is the node that a Machine belongs to.
+// Node is the node that a StateMachine belongs to.
 type Node interface {
 	// Fail stops the node because of a fatal error. It does not block.
 	Fail(why error)
@@ -25,9 +25,9 @@ type Node interface {
 	Term() (uint64, error)
 }
 
-// Machine is the Raft FSM around the registry's state. Raft calls ApplyBatch, Apply, Snapshot and Restore from one
+// StateMachine is the Raft FSM around the registry's state. Raft calls ApplyBatch, Apply, Snapshot and Restore from one
 // goroutine. All other methods are safe for concurrent use.
-type Machine struct {
+type StateMachine struct {
 	st      *state.Store
 	node    Node
 	applied appliedIndex
@@ -40,25 +40,25 @@ type Machine struct {
 
 // New returns the FSM for the state store, which lives in stateDir. If stateDir is nil, the node can neither send nor install
 // snapshots.
-func New(store *state.Store, stateDir *Dir, node Node) *Machine {
-	m := &Machine{st: store, node: node, snaps: &SnapshotStore{st: store, dir: stateDir, node: node}}
+func New(store *state.Store, stateDir *Dir, node Node) *StateMachine {
+	m := &StateMachine{st: store, node: node, snaps: &SnapshotStore{st: store, dir: stateDir, node: node}}
 	index, _ := store.AppliedIndexAndTerm()
 	m.applied.advance(index)
 	return m
 }
 
-func (m *Machine) SnapshotStore() *SnapshotStore { return m.snaps }
+func (m *StateMachine) SnapshotStore() *SnapshotStore { return m.snaps }
 
 // AppliedIndex returns the index of the last entry whose effects are visible in the state.
-func (m *Machine) AppliedIndex() uint64 { return m.applied.load() }
+func (m *StateMachine) AppliedIndex() uint64 { return m.applied.load() }
 
 // WaitUntilApplied returns nil once the entry at index is visible in the state. It returns ctx.Err() if ctx is done first, and
 // ErrClosed if the quit channel is closed first.
-func (m *Machine) WaitUntilApplied(ctx context.Context, quit <-chan struct{}, index uint64) error {
+func (m *StateMachine) WaitUntilApplied(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	return m.applied.wait(ctx, quit, index)
 }
 
-func (m *Machine) IsApplying() bool { return m.applying.Load() }
+func (m *StateMachine) IsApplying() bool { return m.applying.Load() }
 
 // ProgressMarker is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
 type ProgressMarker struct {
@@ -67,18 +67,18 @@ type ProgressMarker struct {
 }
 
 // ProgressMarker returns the current marker. Two equal results mean that the node has made no progress in between.
-func (m *Machine) ProgressMarker() ProgressMarker {
+func (m *StateMachine) ProgressMarker() ProgressMarker {
 	return ProgressMarker{m.applied.load(), m.snaps.waitingSince.Load()}
 }
 
 // IsWaitingForSnapshotData reports whether this node is waiting for the next bytes of a snapshot.
-func (m *Machine) IsWaitingForSnapshotData() bool { return m.snaps.waitingSince.Load() != 0 }
+func (m *StateMachine) IsWaitingForSnapshotData() bool { return m.snaps.waitingSince.Load() != 0 }
 
 // UnflushedBytes returns the approximate size of the entries applied since the last Flush.
-func (m *Machine) UnflushedBytes() int64 { return m.unflushed.Load() }
+func (m *StateMachine) UnflushedBytes() int64 { return m.unflushed.Load() }
 
 // Flush makes the applied entries durable.
-func (m *Machine) Flush() error {
+func (m *StateMachine) Flush() error {
 	pending := m.unflushed.Load()
 	if err := m.st.Flush(); err != nil {
 		return err
@@ -90,7 +90,7 @@ func (m *Machine) Flush() error {
 // ApplyBatch implements raft.BatchingFSM. It applies the entries to the state store in one batch. The response for each entry is
 // a []state.Result, or an error once this node's store has failed. The error does not mean that the entry was rejected: Raft has
 // committed the entry, and the healthy nodes apply it.
-func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
+func (m *StateMachine) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	results, err := m.apply(logs)
 	for i := range logs {
@@ -104,7 +104,7 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 }
 
 // apply applies the entries to the store. An error is fatal: it stops the node, and all later calls return it.
-func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
+func (m *StateMachine) apply(logs []*raft.Log) ([][]state.Result, error) {
 	if m.failed != nil {
 		return nil, m.failed
 	}
@@ -135,11 +135,11 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 }
 
 // Apply implements raft.FSM.
-func (m *Machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
+func (m *StateMachine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
 // Snapshot implements raft.FSM. Raft takes a snapshot so that it can truncate its log. The state is a database on disk, so
 // nothing needs to be copied: flushing the state is enough.
-func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
+func (m *StateMachine) Snapshot() (raft.FSMSnapshot, error) {
 	if m.failed != nil {
 		return nil, m.failed
 	}
@@ -150,7 +150,7 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements raft.FSM. The snapshot store has already unpacked the received snapshot beside the current state, so r only
 // identifies the snapshot. Restore durably records the snapshot as the state to open next. After that, the current state accepts
 // no more entries. The node stops, so that it can be reopened on the new state.
-func (m *Machine) Restore(r io.ReadCloser) error {
+func (m *StateMachine) Restore(r io.ReadCloser) error {
 	err := m.snaps.install(unwrap(r))
 	err = errors.Join(err, r.Close())
 	if err != nil {

@@ -125,7 +125,7 @@ func (ws *WitnessClient) CopyStateFrom(oldClient *WitnessClient) {
 // checkpoint's cosignatures. The witnesses that cosigned it are treated as working, and the others as down. Call
 // InitFromCheckpoint before the first request.
 func (ws *WitnessClient) InitFromCheckpoint(published proof.Checkpoint) {
-	for name, cosigned := range CosignedByWitness(ws.trust, published) {
+	for name, cosigned := range CosignatureStatusByWitness(ws.trust, published) {
 		ws.states[name].secondQuorumTimeout.Store(0)
 		if cosigned {
 			ws.states[name].secondQuorumTimeout.Store(int64(secondQuorumWait))

@@ -50,18 +50,18 @@ func TestMLDSAWitnessCountsTowardsQuorum(t *testing.T) {
 
 	// As a new leader would, first check the published checkpoint with the witness. Then request a cosignature for v, the next
 	// checkpoint.
-	published, v := r.Seal(), r.Seal()
+	published, v := r.SealAndSnapshot(), r.SealAndSnapshot()
 	if err := ws.ConfirmLogIsCurrent(t.Context(), LogConfirmationRequest{Next: v.Checkpoint, MaxSignedSize: v.Size, Published: published.Note}); err != nil {
 		t.Fatal(err)
 	}
 
-	cosigned, signers := ws.RequestCosignatures(t.Context(), v.Checkpoint, fakeLog{}).Wait(t.Context())
+	cosigned, signers := ws.RequestCosignatures(t.Context(), v.Checkpoint, fakeLog{}).AwaitCosignatures(t.Context())
 	if !ws.trust.IsQuorum(signers) || !strings.Contains(cosigned, "— witness.example ") {
 		t.Fatalf("got %.300s, want a quorum with the cosignature of witness.example", cosigned)
 	}
 
 	v.Note = cosigned
-	if a, err := proof.Verify(v.Bundle(r.Alice, proof.Query{}), trust, nil, time.Now()); err != nil || a.Quorum != "w" {
+	if a, err := proof.Verify(v.RecordBundle(r.Alice, proof.Query{}), trust, nil, time.Now()); err != nil || a.Quorum != "w" {
 		t.Errorf("verifying a bundle under that checkpoint: got %v, want the quorum w", err)
 	}
 }

@@ -92,7 +92,7 @@ func TestSignerValidatesVersionOfGuardFile(t *testing.T) {
 		if got := n.LastSignedCheckpoint(); !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: got %v, want %v", second, got, want)
 		}
-		_, err := n.Sign(c, fakeLog{5: c.Root})
+		_, err := n.SignCheckpoint(c, fakeLog{5: c.Root})
 		if message := fmt.Sprint(err); strings.Contains(message, "newer release") != (want == nil) || strings.Contains(message, "empty") {
 			t.Errorf("second line %q: Sign returned %v, want a newer release named only for version 2, and no advice to empty anything", second, err)
 		}

@@ -28,13 +28,13 @@ type CosigningRound struct {
 	answers chan cosignature
 }
 
-// Wait returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. If a cosignature's time
+// AwaitCosignatures returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. If a cosignature's time
 // differs from the checkpoint's time by more than proof.MaxSkew, the cosignature is included but does not count. Call Wait only
 // once.
 //
 // The call waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete
 // that quorum. An outage in the second quorum therefore does not delay clients that need only the first.
-func (r *CosigningRound) Wait(ctx context.Context) (cosignedCheckpoint string, signers map[string]bool) {
+func (r *CosigningRound) AwaitCosignatures(ctx context.Context) (cosignedCheckpoint string, signers map[string]bool) {
 	cosignedCheckpoint = r.checkpoint.Note
 	signers = map[string]bool{}
 	failures := map[string]int{}

@@ -58,13 +58,13 @@ func CheckOriginHost(host string) error {
 	return nil
 }
 
-// Sign returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a higher
+// SignCheckpoint returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a higher
 // timeline number. Sign refuses c if
 //
 //   - the given log does not contain c;
 //   - c has a lower timeline number than the last signed checkpoint;
 //   - c is in the same timeline as the last signed checkpoint, but does not extend it.
-func (s *Signer) Sign(c proof.Checkpoint, log StoredLog) (string, error) {
+func (s *Signer) SignCheckpoint(c proof.Checkpoint, log StoredLog) (string, error) {
 	return s.SignWithConfigIndex(c, log, 0)
 }
 

@@ -83,7 +83,7 @@ func TestSignerRejectsInconsistentCheckpoint(t *testing.T) {
 			key := &countingSigner{Signer: private}
 			guard := filepath.Join(t.TempDir(), "guard")
 			last := proof.Checkpoint{Origin: origin, Epoch: 7, Size: 5, Root: honest[5]}
-			_, err := (&Signer{Key: private, GuardPath: guard}).Sign(last, honest)
+			_, err := (&Signer{Key: private, GuardPath: guard}).SignCheckpoint(last, honest)
 			if err == nil && tc.damage != nil {
 				err = tc.damage(guard)
 			}
@@ -92,7 +92,7 @@ func TestSignerRejectsInconsistentCheckpoint(t *testing.T) {
 			}
 
 			next := proof.Checkpoint{Origin: origin, Epoch: tc.timeline, Size: tc.size, Root: merkle.Hash{tc.root}}
-			signed, err := (&Signer{Key: key, GuardPath: guard}).Sign(next, tc.log)
+			signed, err := (&Signer{Key: key, GuardPath: guard}).SignCheckpoint(next, tc.log)
 			if tc.refusal != "" {
 				if err == nil || !strings.Contains(err.Error(), tc.refusal) || key.signatures > 0 {
 					t.Fatalf("%d signatures, %v, want none, and %q", key.signatures, err, tc.refusal)
@@ -125,7 +125,7 @@ func TestSignerDoesNotAdviseResetAfterSystemError(t *testing.T) {
 	log := fakeLog{5: {5}, 6: {6}}
 	n := &Signer{Key: testkit.Key(), GuardPath: filepath.Join(t.TempDir(), "guard")}
 	sign := func(size int64, in StoredLog) error {
-		_, err := n.Sign(proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log[size]}, in)
+		_, err := n.SignCheckpoint(proof.Checkpoint{Origin: "registry.example/xa", Size: size, Root: log[size]}, in)
 		return err
 	}
 	if err := sign(5, log); err != nil {

@@ -346,9 +346,9 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// CosignedByWitness maps each witness's name to whether that witness has cosigned c in time. A signed checkpoint carries no time, so the
+// CosignatureStatusByWitness maps each witness's name to whether that witness has cosigned c in time. A signed checkpoint carries no time, so the
 // caller must set c.Time. The correct value is the timestamp of c's last leaf, which is a seal.
-func CosignedByWitness(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
+func CosignatureStatusByWitness(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {
 		_, at, ok := w.Cosignature(c.Note)

@@ -39,7 +39,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	ws, c, server := oneWitness(t, r)
-	v := r.Seal()
+	v := r.SealAndSnapshot()
 	good := rogue.Must(c.Cosign(v.Note, v.Time))
 	for answer, want := range map[string]string{
 		// Repeated lines and those of other signers are dropped.
@@ -67,11 +67,11 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 func TestWitnessesMustConfirmThatLogIsCurrent(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
-	published := r.Seal()
+	published := r.SealAndSnapshot()
 	lost := r.Fork()
 	lost.AppendFillerLeaves(3)
 	r.AppendFillerLeaves(20)
-	q := LogConfirmationRequest{Next: r.Seal().Checkpoint, MaxSignedSize: 8, Published: published.Note, Keys: []string{r.VerifierKey()},
+	q := LogConfirmationRequest{Next: r.SealAndSnapshot().Checkpoint, MaxSignedSize: 8, Published: published.Note, Keys: []string{r.VerifierKey()},
 		Log: fakeLog{7: published.Root}, EndsInSeal: func(size int64) bool { return size != 6 }}
 
 	for name, c := range map[string]struct {
@@ -79,8 +79,8 @@ func TestWitnessesMustConfirmThatLogIsCurrent(t *testing.T) {
 		body, want            string
 	}{
 		"it shows what was published":   {200, 200, published.Note, ""},
-		"it shows what was lost":        {200, 503, lost.Seal().Note, ErrWitnessAhead.Error()},
-		"it shows a forgery":            {200, 200, rogue.New().Seal().Note, "too few"},
+		"it shows what was lost":        {200, 503, lost.SealAndSnapshot().Note, ErrWitnessAhead.Error()},
+		"it shows a forgery":            {200, 200, rogue.New().SealAndSnapshot().Note, "too few"},
 		"only its page answers":         {200, 503, published.Note, "too few"},
 		"its size ends in no seal":      {404, 409, "6\n", "too few"},
 		"it tells only its size":        {405, 409, "7\n", ""},
@@ -104,9 +104,9 @@ func TestWitnessesMustConfirmThatLogIsCurrent(t *testing.T) {
 func TestRefusalIsObjectionOnlyIfHistoriesDiffer(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
-	old := r.Seal()
+	old := r.SealAndSnapshot()
 	r.AppendFillerLeaves(20)
-	next := r.Seal()
+	next := r.SealAndSnapshot()
 
 	for name, c := range map[string]struct {
 		// size is the size that the witness has cosigned. status is the HTTP status of a request that gives this size as the old
@@ -179,7 +179,7 @@ func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testin
 
 		test(t, func() string {
 			c := proof.Checkpoint{Origin: origin, Note: signed, Time: time.Now()}
-			cosigned, _ := ws.RequestCosignatures(t.Context(), c, fakeLog{}).Wait(t.Context())
+			cosigned, _ := ws.RequestCosignatures(t.Context(), c, fakeLog{}).AwaitCosignatures(t.Context())
 			return cosigned
 		})
 	})
@@ -261,9 +261,9 @@ func (unreadableLog) CheckRoot(int64, merkle.Hash) error { return io.ErrUnexpect
 func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
-	old := r.Seal()
+	old := r.SealAndSnapshot()
 	r.AppendFillerLeaves(20)
-	next := r.Seal()
+	next := r.SealAndSnapshot()
 	ws, _, server := oneWitness(t, r)
 	server.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {

@@ -50,9 +50,9 @@ func (m *Mesh) Warnings() (all []string) {
 	return all
 }
 
-// validity calls pemfile.CheckValidity for the node's certificate chain, and turns the warning into a full sentence with advice.
+// validity calls pemfile.ValidityAt for the node's certificate chain, and turns the warning into a full sentence with advice.
 func (id *identity) validity() (warning string, valid bool) {
-	warning, valid = pemfile.CheckValidity(id.firstToExpire, time.Now())
+	warning, valid = pemfile.ValidityAt(id.firstToExpire, time.Now())
 	switch {
 	case warning == "":
 		return "", true

@@ -24,7 +24,7 @@ func Unavailablef(format string, args ...any) error {
 // UnreachableError is the error of a call that got no response. Its kind is Unavailable.
 type UnreachableError struct {
 	name  string
-	Cause error // wraps ErrNotSent if the request never reached the other node
+	Cause error // wraps ErrRequestNotSent if the request never reached the other node
 }
 
 // Error returns a message that names the node, its address and the reason, without repeating any of them.

@@ -62,7 +62,7 @@ type Links interface {
 	Transport() (raft.Transport, error)
 
 	// Call calls method on the named node. After an error the other node may still have executed the call, unless the
-	// error wraps ErrNotSent.
+	// error wraps ErrRequestNotSent.
 	Call(ctx context.Context, name, method string, request []byte) (reply []byte, err error)
 
 	// Close closes all connections, and waits for the running handlers to return.
@@ -84,8 +84,8 @@ type RaftConnFilter interface {
 	GuardRaft(accepts func(from string) bool)
 }
 
-// ErrNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
-var ErrNotSent = errors.New("not sent")
+// ErrRequestNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
+var ErrRequestNotSent = errors.New("not sent")
 
 // AddressProber is implemented by Links that can call a node at an explicit address, instead of its known address.
 type AddressProber interface {

@@ -149,7 +149,7 @@ func (o CountryOptions) propose(env Dependencies, entry federation.Country, keys
 	p.Countries.Test = entry.Code.UserAssigned()
 	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: max(1, board.RecommendedAuditorQuorum(len(o.Servers)))}
 	p.SetCountry(entry, federation.Period{Since: env.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
-	return p, p.Check(nil, env.Now())
+	return p, p.Validate(nil, env.Now())
 }
 
 func cosigner(name, url string, key jws.PrivateKey) (federation.Cosigner, error) {

@@ -57,7 +57,7 @@ func (c *CountryDir) PublishZone() error {
 
 	zone := federation.Dir(filepath.Join(c.dir, publishedDir))
 	if _, err = board.OpenPublishedZone(zone, nil); errors.Is(err, board.ErrNoZone) {
-		err = board.Publish(zone, p, online, c.env.Now())
+		err = board.PublishProposal(zone, p, online, c.env.Now())
 	}
 	return err
 }

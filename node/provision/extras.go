@@ -136,7 +136,7 @@ func (x *extras) inherit(env Dependencies, members []member) {
 	for _, m := range members {
 		values, _ := env.RawSettings(m.file) // cannot fail: the file was just read
 		fields := map[string]settingtag.Field{}
-		for _, field := range settingtag.Fields(m.config) {
+		for _, field := range settingtag.TaggedFields(m.config) {
 			fields[field.Name] = field
 		}
 

@@ -43,7 +43,7 @@ func Open(deps Dependencies, dir string) (*ClusterDir, error) {
 		return nil, err
 	}
 	if _, err := keyfile.Parse(key); errors.Is(err, keyfile.ErrEncrypted) {
-		if key, err = deps.Keys.Decrypt(authorityKeyFile, key); err != nil {
+		if key, err = deps.Keys.DecryptWithPassphrase(authorityKeyFile, key); err != nil {
 			return nil, errtag.Usagef("%s: %w", filepath.Join(dir, authorityKeyFile), err)
 		}
 	}

@@ -249,7 +249,7 @@ func (l *Log) Close() error {
 	return l.file.Close()
 }
 
-// RunExclusively runs the callback while all other reads and writes of the log are blocked. StallDuration includes that time.
+// RunExclusively runs the callback while all other reads and writes of the log are blocked. CurrentStallDuration includes that time.
 func (l *Log) RunExclusively(task func() error) error {
 	defer l.startTiming(&l.exclusiveSince)()
 	l.mu.Lock()
@@ -257,15 +257,15 @@ func (l *Log) RunExclusively(task func() error) error {
 	return task()
 }
 
-// startTiming stores the current time in the given field, which StallDuration reads. The returned function clears the field.
+// startTiming stores the current time in the given field, which CurrentStallDuration reads. The returned function clears the field.
 // Callers start timing before they take the lock, because waiting for the lock also delays Raft.
 func (l *Log) startTiming(since *atomic.Int64) (end func()) {
 	since.Store(max(int64(time.Since(l.openedAt)), 1)) // at least 1, because 0 means that nothing is running
 	return func() { since.Store(0) }
 }
 
-// StallDuration returns how long Raft has been waiting for the log, or 0 if it is not waiting.
-func (l *Log) StallDuration() (longest time.Duration) {
+// CurrentStallDuration returns how long Raft has been waiting for the log, or 0 if it is not waiting.
+func (l *Log) CurrentStallDuration() (longest time.Duration) {
 	for _, since := range []*atomic.Int64{&l.writingSince, &l.exclusiveSince} {
 		if began := since.Load(); began != 0 {
 			longest = max(longest, time.Since(l.openedAt)-time.Duration(began))

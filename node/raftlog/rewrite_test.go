@@ -198,7 +198,7 @@ func TestLogIsReadableDuringRewrite(t *testing.T) {
 	}
 }
 
-// StallDuration includes the time that a write waits for the log's lock.
+// CurrentStallDuration includes the time that a write waits for the log's lock.
 func TestStallDurationIncludesWaitForLock(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*GuardedLog) error{
@@ -215,12 +215,12 @@ func TestStallDurationIncludesWaitForLock(t *testing.T) {
 
 			done := make(chan error, 1)
 			go func() { done <- write(s) }()
-			testkit.Eventually(t, "the write stalls", func() bool { return s.StallDuration() != 0 })
+			testkit.Eventually(t, "the write stalls", func() bool { return s.CurrentStallDuration() != 0 })
 			release()
 			if err := <-done; err != nil {
 				t.Error(err)
 			}
-			if d := s.StallDuration(); d != 0 {
+			if d := s.CurrentStallDuration(); d != 0 {
 				t.Errorf("Stalled = %s after the write, want 0", d)
 			}
 		})

@@ -18,7 +18,7 @@ func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, er
 		return nil, err
 	}
 
-	if TimelineID(h.Timeline) != f.Timeline {
+	if TimelineIDFromHex(h.Timeline) != f.Timeline {
 		return nil, fmt.Errorf("it is of another registry, or of another restore: node %.40q of country %.8q made it",
 			h.Node, h.Country)
 	}

@@ -117,7 +117,7 @@ func (h *history) write(t *testing.T, dir, file string) string {
 	header.StateHash = h.hashes[header.Index]
 	header.Created = timeOf(header.Index).Add(time.Second)
 
-	stem := "registry-xz-n1-" + header.Created.Format("20060102T150405Z") + "-" + TimelineID(h.timeline)
+	stem := "registry-xz-n1-" + header.Created.Format("20060102T150405Z") + "-" + TimelineIDFromHex(h.timeline)
 	name := fmt.Sprintf("changes-%s-%d-%d-1.changes", stem, header.After, header.Index)
 	if header.After == 0 {
 		name = fmt.Sprintf("%s-%d.backup", stem, header.Index)
@@ -191,7 +191,7 @@ func (h *history) newRestore(t *testing.T, files string) *restoreFixture {
 	f.Progress = func(int, float64) {}
 	f.ReadKeyFile = func(string) ([]age.Identity, error) { return []age.Identity{h.key}, nil }
 	f.Print = func(plan backups.PlanDescription) error {
-		f.Say("%s", plan.Lines())
+		f.Say("%s", plan.DescriptionLines())
 		return nil
 	}
 

@@ -153,7 +153,7 @@ func expectHonest(t *testing.T, name string, honest, forged *chronicle, f *resto
 	}
 
 	for _, p := range slices.Concat(honest.passports, forged.passports) {
-		operations, _, err := f.store.History(p.last.ID, nil, 100)
+		operations, _, err := f.store.RecordHistory(p.last.ID, nil, 100)
 		if errors.Is(err, registry.NotFound) {
 			continue
 		}

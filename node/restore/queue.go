@@ -27,7 +27,7 @@ func newBackupQueue(env backups.Env, plan backups.RestorePlan) *backupQueue {
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
-		b.File = b.WithSubstitutes(backups.EmbeddedFiles(q.substitutes()))
+		b.File = b.WithSubstitutes(backups.FilesOf(q.substitutes()))
 	}
 	return b
 }

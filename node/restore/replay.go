@@ -61,7 +61,7 @@ func (r *replayer) run(ctx context.Context) error {
 	r.entries = entryQueue{store: r.store, trust: r.restore.Trust, now: r.restore.Now(), lastTime: r.latest}
 	defer func() { _ = r.entries.dropTape() }() // RestoringState.Close reports any failure to clean up
 
-	checkpoint, err := r.store.Log().LatestCheckpoint()
+	checkpoint, err := r.store.Log().LatestPublicationOfAnyTimeline()
 	if err != nil {
 		return err
 	}

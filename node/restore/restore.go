@@ -168,7 +168,7 @@ func (r *Restore) PrintPlan(ctx context.Context) error {
 // tryKeysOnChanges returns an error if a restore from b needs a change file that the keys cannot decrypt.
 func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.RestorePlan, b backups.Backup) error {
 	noCost := func(backups.ChangeFile) int { return 0 }
-	steps := backups.PlanReplay(b.Index, plan.Changes, noCost)
+	steps := backups.PlanChangeFileReplay(b.Index, plan.Changes, noCost)
 	for len(steps) > 0 {
 		step := steps[0]
 		opened, err := r.firstOpened(ctx, step)
@@ -181,7 +181,7 @@ func (r *Restore) tryKeysOnChanges(ctx context.Context, plan backups.RestorePlan
 
 		steps = steps[1:]
 		if opened.Last != step[0].Last {
-			steps = backups.PlanReplay(opened.Last, plan.Changes, noCost)
+			steps = backups.PlanChangeFileReplay(opened.Last, plan.Changes, noCost)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	files = slices.Clone(files)
 	first := r.index
 	for {
-		steps := backups.PlanReplay(r.index, files, r.cost)
+		steps := backups.PlanChangeFileReplay(r.index, files, r.cost)
 		failed, err := r.applySteps(ctx, first, steps)
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -66,7 +66,7 @@ func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	if r.postponed[step[0].Path()] {
 		return nil
 	}
-	return backups.EmbeddedFiles(step[1:])
+	return backups.FilesOf(step[1:])
 }
 
 // applySteps applies the preferred change file of each step, which is the step's first file. If that file fails verification,
@@ -79,7 +79,7 @@ func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backu
 		last = step[0].Last
 	}
 
-	for i, fetched := range backups.Prefetch(ctx, chosen) {
+	for i, fetched := range backups.PrefetchFiles(ctx, chosen) {
 		if r.hasReachedUntil() {
 			break
 		}

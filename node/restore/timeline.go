@@ -13,8 +13,8 @@ import (
 
 // This file relates the timeline IDs in file names to a state's own timeline and its ancestors.
 
-// TimelineID converts a timeline's hex name (archive.ChangeFileHeader.Timeline) to the ID that appears in its file names.
-func TimelineID(timelineHex string) string {
+// TimelineIDFromHex converts a timeline's hex name (archive.ChangeFileHeader.Timeline) to the ID that appears in its file names.
+func TimelineIDFromHex(timelineHex string) string {
 	name, _ := hex.DecodeString(timelineHex) // invalid hex gives an ID that matches no registry
 	return lastbackup.NewTimeline(string(name)).ID
 }
@@ -22,13 +22,13 @@ func TimelineID(timelineHex string) string {
 // CurrentTimelineID returns the ID of a state's current timeline.
 func CurrentTimelineID(timelines state.Timelines) string {
 	name := timelines.Current().Name
-	return TimelineID(hex.EncodeToString(name[:]))
+	return TimelineIDFromHex(hex.EncodeToString(name[:]))
 }
 
 // TimelineIDs returns the IDs of a state's timelines, oldest first. The last is the current timeline.
 func TimelineIDs(timelines state.Timelines) (ids []string) {
 	for _, t := range timelines {
-		ids = append(ids, TimelineID(hex.EncodeToString(t.Name[:])))
+		ids = append(ids, TimelineIDFromHex(hex.EncodeToString(t.Name[:])))
 	}
 	return ids
 }

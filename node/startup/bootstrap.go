@@ -106,7 +106,7 @@ func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
 
 // reportWait passes the reason for waiting to Config.OnWait, unless the reason is unchanged.
 func (b *startup) reportWait(waitingFor error) {
-	if text := errtext.TextWithDetails(waitingFor); text != b.reportedWait {
+	if text := errtext.TextWithPrivateDetails(waitingFor); text != b.reportedWait {
 		b.reportedWait = text
 		b.cfg.OnWait(waitingFor)
 	}
@@ -210,7 +210,7 @@ func (b *startup) findCluster(ctx context.Context) (waitingFor error, canBootstr
 				reply.Peer.Name, reply.Hello.Version, reply.Hello.ClusterVersion, b.cfg.Version, state.MaxClusterVersion)
 		case reply.Hello.HasRun:
 			runningPeer = reply.Peer.Name
-			refusals = append(refusals, fmt.Sprintf("%s: %s", reply.Peer.Name, errtext.TextWithDetails(reply.refused)))
+			refusals = append(refusals, fmt.Sprintf("%s: %s", reply.Peer.Name, errtext.TextWithPrivateDetails(reply.refused)))
 			if errors.Is(reply.refused, registry.Forbidden) {
 				forbidden = reply.refused
 			}

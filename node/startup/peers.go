@@ -125,8 +125,8 @@ func (o *Peers) AddressOf(nodeName string) (string, bool) {
 	return o.learned.addressOf(nodeName)
 }
 
-// Alone reports whether this node has no Network, and so no other nodes.
-func (o *Peers) Alone() bool { return o.Links == nil }
+// IsStandalone reports whether this node has no Network, and so no other nodes.
+func (o *Peers) IsStandalone() bool { return o.Links == nil }
 
 // Close closes the links to the peers.
 func (o *Peers) Close() error {

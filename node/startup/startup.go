@@ -143,7 +143,7 @@ func (b *startup) sendHello(ctx context.Context, p peerrpc.Peer) PollResult {
 // checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must
 // include this node and no other voter.
 func (b *startup) checkAlone() error {
-	if !b.others.Alone() {
+	if !b.others.IsStandalone() {
 		return nil
 	}
 

@@ -14,7 +14,7 @@ import (
 // Limits of one Raft entry.
 const (
 	MaxCommands   = 1024
-	MaxBatchBytes = 512 << 10 // limits the sum of Command.Size over all commands of a batch
+	MaxBatchBytes = 512 << 10 // limits the sum of Command.SizeBytes over all commands of a batch
 	MaxPins       = 8         // per command
 	maxEncoded    = MaxBatchBytes + 64*MaxCommands
 )
@@ -42,8 +42,8 @@ type Command struct {
 	received *receivedObject // set by ApplyBatch for a signed object that another node has proposed
 }
 
-// Size returns the number of bytes that count towards MaxBatchBytes.
-func (c *Command) Size() int {
+// SizeBytes returns the number of bytes that count towards MaxBatchBytes.
+func (c *Command) SizeBytes() int {
 	n := len(c.Bytes)
 	for _, p := range c.Pins {
 		n += len(p.ID) + len(p.Head)
@@ -117,7 +117,7 @@ func (b *Batch) Encode() ([]byte, error) {
 	// Estimate the encoded size, with some room for CBOR's framing.
 	size := 64
 	for i := range b.Commands {
-		size += b.Commands[i].Size() + 16
+		size += b.Commands[i].SizeBytes() + 16
 	}
 
 	data := bytes.NewBuffer(append(make([]byte, 0, size), batchVersion))
@@ -209,7 +209,7 @@ func (b *Batch) check() error {
 			return fmt.Errorf("command %d has %d pins (record versions that it depends on): expected at most %d",
 				i, len(c.Pins), MaxPins)
 		}
-		size += c.Size()
+		size += c.SizeBytes()
 	}
 	if size > MaxBatchBytes {
 		return fmt.Errorf("the batch's commands have %d bytes: expected at most %d", size, MaxBatchBytes)

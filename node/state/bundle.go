@@ -21,8 +21,8 @@ import (
 // leaf that holds the root of the map. A checkpoint is the signed root of a log that ends in a seal. A proof therefore leads from
 // the checkpoint to the seal, from the seal to the opening, and from the opening to the history.
 
-// ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
-var ErrUnpublished = registry.Errorf(registry.Unavailable,
+// ErrNoPublishedCheckpoint means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
+var ErrNoPublishedCheckpoint = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
 		"its operator can find the cause with dcann cluster status")
 
@@ -87,7 +87,7 @@ func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle
 		next := l.NextPublishSignal()
 		pub := l.CurrentPublication()
 		if pub == nil || pub.subjects == nil {
-			return nil, ErrUnpublished
+			return nil, ErrNoPublishedCheckpoint
 		}
 
 		if b, err := l.proveUnder(pub, fill); !errors.Is(err, errSuperseded) {

@@ -162,7 +162,7 @@ func TestBundlesAreUnchangedUntilNextCheckpoint(t *testing.T) {
 	vault := fx.createProvider("Vault")
 	d := fx.newStrand("purchases", vault.id)
 	alice := fx.createPassport(d)
-	if _, err := fx.bundle(alice.id, proof.Query{}); !errors.Is(err, ErrUnpublished) {
+	if _, err := fx.bundle(alice.id, proof.Query{}); !errors.Is(err, ErrNoPublishedCheckpoint) {
 		t.Fatalf("before the first checkpoint: got %v, want ErrUnpublished", err)
 	}
 
@@ -191,7 +191,7 @@ func TestBundlesAreUnchangedUntilNextCheckpoint(t *testing.T) {
 	if _, err := fx.store.Log().Tile(merkle.Tile{Width: 256}); !errors.Is(err, registry.NotFound) {
 		t.Errorf("Tile, sealed but not published: got %v, want not-found", err)
 	}
-	if _, err := fx.store.Log().PendingTile(merkle.Tile{Width: 256}); err != nil {
+	if _, err := fx.store.Log().TileIncludingUnpublished(merkle.Tile{Width: 256}); err != nil {
 		t.Errorf("PendingTile: unexpected error: %v", err)
 	}
 

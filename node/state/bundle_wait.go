@@ -5,11 +5,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// SizeNeededForBundle returns the size that the published log must reach before BuildBundle reflects every write that this node
+// PublishedSizeNeededForBundle returns the size that the published log must reach before BuildBundle reflects every write that this node
 // has applied. It considers only the entries that the bundle depends on: those of the policy, of the record, and of the
 // acceptance and the local provider of each strand in the bundle. A private strand is considered only if q discloses it, because
 // the wait for publication would reveal that the strand has changed.
-func (l Log) SizeNeededForBundle(id registry.ID, q proof.Query) (uint64, error) {
+func (l Log) PublishedSizeNeededForBundle(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
 	r := committed{snap.Snapshot}

@@ -144,7 +144,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				}
 
 				// These reads only have to run without a data race or a panic.
-				_, _, _ = fx.store.History(id, nil, 5)
+				_, _, _ = fx.store.RecordHistory(id, nil, 5)
 				_, _ = fx.store.LogEntries(0, 10)
 				_, _, _ = fx.store.SearchOrganisations(OrganisationQuery{Name: "va"})
 				_, _ = fx.store.RecordAtTime(id, fx.store.LastEntryTime())

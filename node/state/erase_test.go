@@ -107,7 +107,7 @@ func TestErasureLeavesOnlyTombstone(t *testing.T) {
 
 	_, _, err := fx.store.ValidateAndBuildProposal(a, fx.now)
 	fx.wantRefused(registry.Gone, err)
-	_, _, err = fx.store.History(p.id, nil, 10)
+	_, _, err = fx.store.RecordHistory(p.id, nil, 10)
 	fx.wantRefused(registry.Gone, err)
 	if v, err := fx.store.RecordAtVersion(p.id, ops[0].Name); err != nil || v.Status != registry.Erased || v.RecordJSON != nil {
 		t.Errorf("old version: got %+v, %v, want the tombstone", v, err)
@@ -160,7 +160,7 @@ func TestLongHistoryIsErasedInBoundedSteps(t *testing.T) {
 		t.Fatal("the erasure finished in one step: the test needs a longer history")
 	}
 
-	_, _, err := fx.store.History(p.id, nil, 10)
+	_, _, err := fx.store.RecordHistory(p.id, nil, 10)
 	fx.wantRefused(registry.Gone, err)
 
 	// Each tick deletes some more rows.
@@ -401,7 +401,7 @@ func (s *Store) CompactErased(ctx context.Context) error {
 		return err
 	}
 	for s.ScrubStatus().Running {
-		if err := s.ScrubStep(ctx); err != nil {
+		if err := s.RunNextScrubStep(ctx); err != nil {
 			return err
 		}
 	}

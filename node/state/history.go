@@ -30,10 +30,10 @@ type HistoryEntry struct {
 	Arrival string // the signed arrival statement
 }
 
-// History returns up to limit operations of a record, in order. If afterOpNumber is not nil, it skips the operations up to
+// RecordHistory returns up to limit operations of a record, in order. If afterOpNumber is not nil, it skips the operations up to
 // and including that number. The "more" result reports whether further operations follow. The error's kind is Misdirected,
 // NotFound, or Gone for an erased record.
-func (s *Store) History(id registry.ID, afterOpNumber *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
+func (s *Store) RecordHistory(id registry.ID, afterOpNumber *uint64, limit int) (entries []HistoryEntry, more bool, err error) {
 	snap := s.snapshot()
 	defer snap.close()
 	return s.readHistory(committed{snap.Snapshot}, id, afterOpNumber, limit)

@@ -152,7 +152,7 @@ func (s *Store) DryRunSeal() error {
 	}
 
 	batch := s.db.NewBatch()
-	_, err = cur.trees.Append(s.db, batch, leaves)
+	_, err = cur.trees.AppendLeaves(s.db, batch, leaves)
 	err = errors.Join(err, batch.Close())
 	if errors.Is(err, merkle.Damaged) && s.treesChanged(cur) {
 		return s.DryRunSeal()
@@ -177,7 +177,7 @@ func (s *Store) extendTrees(t *trees.Trees, end uint64, batch *pebble.Batch) (*t
 	if err != nil {
 		return nil, err
 	}
-	next, err := t.Append(s.db, batch, leaves)
+	next, err := t.AppendLeaves(s.db, batch, leaves)
 	return &next, err
 }
 

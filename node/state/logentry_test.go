@@ -182,7 +182,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 	recovery := fx.signOp(p, registry.Recover, firstKey, update.Name, p.record(one.Digest))
 	fx.mustApply(p, recovery)
 
-	entries, more, err := fx.store.History(p.id, nil, 10)
+	entries, more, err := fx.store.RecordHistory(p.id, nil, 10)
 	must(t, err)
 	switch {
 	case len(entries) != 4:
@@ -224,7 +224,7 @@ func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 	}
 
 	seq := uint64(1)
-	if entries, more, err = fx.store.History(p.id, &seq, 1); err != nil || !more || len(entries) != 1 || entries[0].Seq != 2 {
+	if entries, more, err = fx.store.RecordHistory(p.id, &seq, 1); err != nil || !more || len(entries) != 1 || entries[0].Seq != 2 {
 		t.Errorf("page after seq 1: got %v, more %t, %v, want only seq 2 and more", entries, more, err)
 	}
 

@@ -326,7 +326,7 @@ func (m *model) compareStrands(t failer, r *modelRecord, v *view.Record) {
 // compareHistory checks each operation's name, whether it is undone, and which of its disclosures are still held.
 func (m *model) compareHistory(t failer, s *Store, id registry.ID, r *modelRecord) {
 	t.Helper()
-	entries, more, err := s.History(id, nil, len(r.ops)+1)
+	entries, more, err := s.RecordHistory(id, nil, len(r.ops)+1)
 	must(t, err)
 	if more || len(entries) != len(r.ops) {
 		t.Fatalf("%s: history of %d, want %d", id, len(entries), len(r.ops))

@@ -91,7 +91,7 @@ func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 func (n *network) wantHome(p *person, home *fixture) {
 	n.t.Helper()
 	for _, fx := range n.all() {
-		_, _, err := fx.store.History(p.id, nil, 1000)
+		_, _, err := fx.store.RecordHistory(p.id, nil, 1000)
 		if fx == home {
 			if err != nil {
 				n.t.Fatalf("History in the home country %s: unexpected error: %v", fx.country, err)

@@ -26,7 +26,7 @@ func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 		return nil
 	}
 
-	problem := names.Check(record.Name)
+	problem := names.CheckNotDeceptive(record.Name)
 	if problem == nil {
 		return nil
 	}
@@ -49,7 +49,7 @@ func checkStatusTexts(clusterVersion uint32, st *registry.StatusStatement, org *
 	if clusterVersion < versionWithNames {
 		return nil
 	}
-	if err := names.CheckText(st.Reason); err != nil {
+	if err := names.CheckVisibleText(st.Reason); err != nil {
 		return invalidTextError("reason", st.Reason, err)
 	}
 
@@ -60,7 +60,7 @@ func checkStatusTexts(clusterVersion uint32, st *registry.StatusStatement, org *
 	if err != nil {
 		return err
 	}
-	if err := names.Check(record.Name); err != nil {
+	if err := names.CheckNotDeceptive(record.Name); err != nil {
 		return invalidTextError("the organisation has to change its name first, before it can become active: record.name",
 			record.Name, err)
 	}

@@ -94,7 +94,7 @@ const (
 const flushesPerCompaction = 4
 
 // pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
-func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
+func (o Options) pebble(d *pebbledisk.DiskMonitor) *pebble.Options {
 	p := &pebble.Options{
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
@@ -109,7 +109,7 @@ func (o Options) pebble(d *pebbledisk.Disk) *pebble.Options {
 		MaxOpenFiles:                o.OpenFiles,
 		Logger:                      pebbleLogger{o.OnFatal},
 	}
-	d.Configure(p)
+	d.ConfigurePebble(p)
 
 	// Allow two concurrent compactions. With only one, a slow compaction lets flushes pile up until Pebble stops all writes. The
 	// second compaction runs only for an erasure scrub, or when there is a backlog.

@@ -202,8 +202,8 @@ func (l Log) SizeAndRoot() (size int64, root merkle.Hash) {
 // CurrentPublication returns the newest checkpoint, or nil if none was published in the current timeline.
 func (l Log) CurrentPublication() *Publication { return l.s.visible.Load().publication }
 
-// LatestCheckpoint returns the newest checkpoint of any timeline, or nil if there is none.
-func (l Log) LatestCheckpoint() (*Publication, error) {
+// LatestPublicationOfAnyTimeline returns the newest checkpoint of any timeline, or nil if there is none.
+func (l Log) LatestPublicationOfAnyTimeline() (*Publication, error) {
 	if p := l.CurrentPublication(); p != nil {
 		return p, nil
 	}
@@ -331,12 +331,12 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint gives the log's current size",
 			t.Path())
 	}
-	return l.PendingTile(t)
+	return l.TileIncludingUnpublished(t)
 }
 
-// PendingTile is like Tile, but serves the log up to its newest seal, even if that is not published yet. An auditor needs these
+// TileIncludingUnpublished is like Tile, but serves the log up to its newest seal, even if that is not published yet. An auditor needs these
 // leaves before it cosigns them.
-func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
+func (l Log) TileIncludingUnpublished(t merkle.Tile) ([]byte, error) {
 	if cur := l.s.visible.Load(); !cur.sealed() || !t.ExistsAtSize(cur.trees.Log.Size()) {
 		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+
 			"that part of the log is not covered by a checkpoint",
@@ -348,7 +348,7 @@ func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 		leaves, err := readLeaves(l.s.db, from, from+uint64(t.Width))
 		entries := make([]byte, 0, len(leaves)*(2+merkle.LeafSize))
 		for _, leaf := range leaves {
-			entries = merkle.AppendEntry(entries, leaf)
+			entries = merkle.AppendToEntryBundle(entries, leaf)
 		}
 		return entries, err
 	}

@@ -174,7 +174,7 @@ func pageViewer(b *testing.B, n *network, r *resolver.Resolver) func(registry.ID
 		views++
 
 		page := httptest.NewRecorder()
-		must(b, serve(page, httptest.NewRequest(http.MethodGet, explorer.Path+"record?id="+string(id), nil)))
+		must(b, serve(page, httptest.NewRequest(http.MethodGet, explorer.URLPrefix+"record?id="+string(id), nil)))
 		if !strings.Contains(page.Body.String(), "<b>Operation ") {
 			b.Fatalf("the page has no history: %s", page.Body)
 		}

@@ -101,7 +101,7 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // serve handles a request for a tile or a bundle.
 func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
-	if tile, err := merkle.ParseTile(r.URL.Path[1:]); err == nil {
+	if tile, err := merkle.ParseTilePath(r.URL.Path[1:]); err == nil {
 		body, err = fx.store.Log().Tile(tile)
 		return wire.TypeTile, body, err
 	}

@@ -51,7 +51,7 @@ type tableScrub struct {
 // ScrubStatus is the progress of the erasure scrub, which wipes erased data from the database files.
 type ScrubStatus struct {
 	ScrubbedIndex uint64          // data erased up to this Raft index is gone from all tables
-	Running       bool            // a pass has begun, and needs more calls of ScrubStep
+	Running       bool            // a pass has begun, and needs more calls of RunNextScrubStep
 	Began         registry.Millis // when the latest pass began; 0 if there was none
 	// Progress is roughly the fraction of the running pass that is complete. It is 1 if no pass is running.
 	Progress float64
@@ -102,9 +102,9 @@ func (s *Store) BeginScrub(ctx context.Context, now registry.Millis) error {
 	return s.savePass(scrubPass{scrubRow: row})
 }
 
-// ScrubStep does the next step of the running pass, if there is one. The cost of a step is independent of the state's size. Reads
+// RunNextScrubStep does the next step of the running pass, if there is one. The cost of a step is independent of the state's size. Reads
 // and ApplyBatch continue meanwhile. After an error, the next call repeats the step.
-func (s *Store) ScrubStep(ctx context.Context) error {
+func (s *Store) RunNextScrubStep(ctx context.Context) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
 	}

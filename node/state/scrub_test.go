@@ -156,7 +156,7 @@ func TestScrubRemovesErasedValuesInSmallSteps(t *testing.T) {
 			must(t, s.BeginScrub(t.Context(), 1))
 			for step := 1; s.ScrubStatus().Running; step++ {
 				synctest.Wait() // wait, so that the scrub's byte counts exclude Pebble's own compactions
-				must(t, s.ScrubStep(t.Context()))
+				must(t, s.RunNextScrubStep(t.Context()))
 				s.write(5, "stays")
 				if step%10 == 0 {
 					count()
@@ -199,7 +199,7 @@ func TestErasureDuringScrubIsQueuedForNextScrub(t *testing.T) {
 	s.erase(keys)
 
 	for s.ScrubStatus().Running {
-		must(t, s.ScrubStep(t.Context()))
+		must(t, s.RunNextScrubStep(t.Context()))
 	}
 
 	must(t, s.DequeueErasures(t.Context(), s.LastErasureIndex()))

@@ -119,7 +119,7 @@ func (s *Store) recordsAfter(after registry.ID) ([]*record, error) {
 func (c *historyChecker) loadTrust(ctx context.Context) error {
 	c.published = c.log.CurrentPublication()
 	if c.published == nil {
-		return ErrUnpublished
+		return ErrNoPublishedCheckpoint
 	}
 	text, err := proof.TrustOnly(c.published.Key)
 	if err != nil {

@@ -43,7 +43,7 @@ func (fx *fixture) wantHistories(t *testing.T, want wire.HistoryCheck) {
 func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
-	fx.wantHistories(t, wire.HistoryCheck{Incomplete: ErrUnpublished.Error()})
+	fx.wantHistories(t, wire.HistoryCheck{Incomplete: ErrNoPublishedCheckpoint.Error()})
 
 	vault := fx.createProvider("Vault")
 	strand := fx.newStrand("purchases", vault.id)

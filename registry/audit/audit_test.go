@@ -130,16 +130,16 @@ func TestAuditDetectsEachRuleViolation(t *testing.T) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()
-			r.Seal()
+			r.SealAndSnapshot()
 			c.write(r)
-			v := r.Seal()
-			wantViolation(t, r, ruleEvidence(v, v.Bundle("", proof.Query{}).Policy.Entries...), c.want)
+			v := r.SealAndSnapshot()
+			wantViolation(t, r, ruleEvidence(v, v.RecordBundle("", proof.Query{}).Policy.Entries...), c.want)
 		})
 	}
 
 	// Two malformed logs: one without its final seal, and one whose time goes back.
 	r := rogue.New()
-	v := r.Seal()
+	v := r.SealAndSnapshot()
 	wantViolation(t, r, ruleEvidence(v.WithLeaves(v.Leaves[:v.Size-1])), "does not end in a seal")
 
 	backdated := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))
@@ -150,14 +150,14 @@ func TestAuditDetectsEachRuleViolation(t *testing.T) {
 // registry has signed with data that anybody can forge.
 func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	r = rogue.New()
-	small := r.Seal()
+	small := r.SealAndSnapshot()
 	forged := r.Fork()
 	forged.EraseAlice()
 	r.UpdateAlice()
 
-	large := r.Seal()
-	unsigned := forged.Seal()
-	stranger := rogue.New().Seal()
+	large := r.SealAndSnapshot()
+	unsigned := forged.SealAndSnapshot()
+	stranger := rogue.New().SealAndSnapshot()
 	unsigned.Note = large.Note
 	otherLeaves := large
 	otherLeaves.Leaves = unsigned.Leaves
@@ -210,8 +210,8 @@ func TestAuditIgnoresPolicyThatIsNotInLog(t *testing.T) {
 	r.Skew = time.Hour
 	r.EraseAlice()
 
-	view := r.Seal()
-	foreignPolicy := rogue.New().Seal().Bundle("", proof.Query{}).Policy.Entries
+	view := r.SealAndSnapshot()
+	foreignPolicy := rogue.New().SealAndSnapshot().RecordBundle("", proof.Query{}).Policy.Entries
 	wantViolation(t, r, ruleEvidence(view, foreignPolicy...), "")
 }
 
@@ -222,8 +222,8 @@ func TestForkIsDetectedAtEveryLogSize(t *testing.T) {
 	r, other := rogue.New(), rogue.New()
 	r.AppendFillerLeaves(12)
 	other.AppendFillerLeaves(12)
-	v := r.Seal()
-	leaves := other.Seal().Leaves
+	v := r.SealAndSnapshot()
+	leaves := other.SealAndSnapshot().Leaves
 
 	for n := int64(1); n <= v.Size; n++ {
 		large := v.WithLeaves(v.Leaves[:n])

@@ -18,7 +18,7 @@ func Example() {
 	country := rogue.New() // an in-memory registry with Alice's passport
 	node := rogue.NewNode()
 	defer node.Close()
-	node.SetHandler(country.Seal())
+	node.SetHandler(country.SealAndSnapshot())
 
 	c, err := client.New(node.URL, client.Options{})
 	if err != nil {

@@ -64,7 +64,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 		return nil
 	}
 
-	outbound.ResetPoolAfterWrongServer(res)
+	outbound.MarkResponseFromWrongServer(res)
 	if !r.hasAcceptedType(res) {
 		return noRegistryf("%s", notARegistry(r, res, nil))
 	}

@@ -88,7 +88,7 @@ func (c *Client) Leaves(ctx context.Context, checkpoint proof.Checkpoint, tileIn
 	if err != nil {
 		return nil, err
 	}
-	leaves, err := merkle.ParseEntries(raw)
+	leaves, err := merkle.ParseEntryBundle(raw)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unverifiable, "cannot read the log entries from %d on: %v: "+
 			"does the registry run a later release?",

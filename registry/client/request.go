@@ -99,7 +99,7 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 // ping polls a node's liveness endpoint, and calls alive after each success. This keeps a slow write from being hedged. Hedging
 // would not help: all nodes forward writes to the same leader, so a second request would only add to the leader's load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
-	return stall.StartPeriodic(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
+	return stall.StartPeriodicTask(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})
 		if err != nil {
 			return
@@ -162,7 +162,7 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	case err != nil:
 		return answer{}, unreachable(r.base, err)
 	case int64(len(body)) > r.limit && !r.hasAcceptedType(res):
-		outbound.ResetPoolAfterWrongServer(res)
+		outbound.MarkResponseFromWrongServer(res)
 		return answer{}, noRegistryf("%s, and its answer is longer than %d bytes", notARegistry(r, res, nil), r.limit)
 	case int64(len(body)) > r.limit:
 		return answer{}, registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", r.limit)

@@ -71,7 +71,7 @@ func (e *Error) Unwrap() error { return e.Reason }
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As lets errors.As find the cause code in Cause, for use within this module. It matches no other target.
-func (e *Error) As(target any) bool { return cause.AsStoredCause(e.Cause, target) }
+func (e *Error) As(target any) bool { return cause.ImplementErrorsAs(e.Cause, target) }
 
 // Errorf returns an *Error with this reason.
 func Errorf(r Reason, format string, args ...any) *Error {

@@ -129,7 +129,7 @@ func (c *offerClaims) check() error {
 		return invalid("the offer's field 'tags' has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
 	}
 
-	if err := names.CheckText(c.Title); err != nil {
+	if err := names.CheckVisibleText(c.Title); err != nil {
 		return invalid("title: %v", err)
 	}
 	for i, tag := range c.Tags {

@@ -70,7 +70,7 @@ func BenchmarkUpdate(b *testing.B) {
 		for b.Loop() {
 			b.StopTimer()
 			size := f.m.LogSize() + batch
-			changes := make([]Change, batch)
+			changes := make([]SubjectChange, batch)
 			for i := range changes {
 				changes[i].Key = randomKey(r)
 				if i%2 == 0 {
@@ -79,7 +79,7 @@ func BenchmarkUpdate(b *testing.B) {
 				changes[i].Opening = Opening{Count: uint64(size), Status: Active}
 			}
 
-			changes = slices.CompactFunc(sorted(changes), func(a, b Change) bool { return a.Key == b.Key })
+			changes = slices.CompactFunc(sorted(changes), func(a, b SubjectChange) bool { return a.Key == b.Key })
 			b.StartTimer()
 			var err error
 			if f.m, err = f.m.Update(size, changes, f.cursor(), f.save); err != nil {

@@ -31,7 +31,7 @@ func (e *Error) Unwrap() error { return e.Kind }
 
 // As lets errors.As find cause.FileDamaged in a Damaged error, for this module's health reports. It matches no other target.
 func (e *Error) As(target any) bool {
-	return e.Kind == Damaged && cause.AsStoredCause(cause.FileDamaged, target)
+	return e.Kind == Damaged && cause.ImplementErrorsAs(cause.FileDamaged, target)
 }
 
 func errorf(k Kind, format string, args ...any) error { return &Error{k, fmt.Sprintf(format, args...)} }

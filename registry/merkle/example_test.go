@@ -36,7 +36,7 @@ func Example() {
 
 	// The map has an opening for each subject: a summary of its leaves in the log.
 	opening := merkle.Opening{}.AfterLeaf(leaf)
-	changes := []merkle.Change{{Key: passport, Opening: opening}}
+	changes := []merkle.SubjectChange{{Key: passport, Opening: opening}}
 	m, err := merkle.Map{}.Update(registryLog.Size(), changes, rows{}, nil)
 	if err != nil {
 		log.Fatal(err)

@@ -36,19 +36,19 @@ func FuzzParseLeaf(f *testing.F) {
 func FuzzParseEntries(f *testing.F) {
 	var bundle []byte
 	for _, l := range exampleLeaves(f) {
-		bundle = AppendEntry(bundle, l)
+		bundle = AppendToEntryBundle(bundle, l)
 		f.Add(bytes.Clone(bundle))
 	}
 
 	f.Fuzz(func(t *testing.T, b []byte) {
-		leaves, err := ParseEntries(b)
+		leaves, err := ParseEntryBundle(b)
 		if err != nil {
 			wantKind(t, err, Invalid)
 			return
 		}
 		var again []byte
 		for _, l := range leaves {
-			again = AppendEntry(again, l)
+			again = AppendToEntryBundle(again, l)
 		}
 
 		if !bytes.Equal(again, b) {
@@ -63,7 +63,7 @@ func FuzzParseTile(f *testing.F) {
 		f.Add(path, int64(70_000))
 	}
 	f.Fuzz(func(t *testing.T, path string, size int64) {
-		tile, err := ParseTile(path)
+		tile, err := ParseTilePath(path)
 		if err != nil {
 			wantKind(t, err, Invalid)
 			return

@@ -37,8 +37,8 @@ type Rows interface {
 // instead. It must not retain name.
 type SaveBucketFunc func(name []byte, bucketHash Hash) error
 
-// Change sets a subject's new opening. The zero Opening removes the subject from the map.
-type Change struct {
+// SubjectChange sets a subject's new opening. The zero Opening removes the subject from the map.
+type SubjectChange struct {
 	Key     Key
 	Opening Opening
 }
@@ -60,9 +60,9 @@ func (t tree) memoryBytes() int64 {
 	return pairBytes + t.below[0].memoryBytes() + t.below[1].memoryBytes()
 }
 
-// BucketRange returns the first and the last possible key of the bucket that contains subjectKey. To change that subject, Update
+// BucketKeyRange returns the first and the last possible key of the bucket that contains subjectKey. To change that subject, Update
 // needs only the rows in this range, so a caller can prefetch them.
-func (m Map) BucketRange(subjectKey Key) (first, last Key) {
+func (m Map) BucketKeyRange(subjectKey Key) (first, last Key) {
 	var p prefix
 	for t := m.top; t.below != nil; {
 		bit := subjectKey.bit(p.bits)
@@ -80,7 +80,7 @@ func (m Map) BucketRange(subjectKey Key) (first, last Key) {
 // size at startup, to roll the newest map back to the published one.
 //
 // The error's kind is Invalid if the changes are not sorted, and Damaged if the rows do not match m.
-func (m Map) Update(newLogSize int64, changes []Change, rows Rows, save SaveBucketFunc) (Map, error) {
+func (m Map) Update(newLogSize int64, changes []SubjectChange, rows Rows, save SaveBucketFunc) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
 			return Map{}, errorf(Invalid, "internal error: change %d to the Merkle map is out of order: "+
@@ -102,7 +102,7 @@ type builder struct {
 }
 
 // update applies changes to t, the subtree with the prefix p, and returns the new subtree.
-func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
+func (b *builder) update(t tree, p prefix, changes []SubjectChange) (tree, error) {
 	if len(changes) == 0 {
 		return t, nil
 	}
@@ -123,7 +123,7 @@ func (b *builder) update(t tree, p prefix, changes []Change) (tree, error) {
 }
 
 // bucket applies changes to one bucket, and splits the bucket if it has become too large.
-func (b *builder) bucket(old tree, p prefix, changes []Change) (tree, error) {
+func (b *builder) bucket(old tree, p prefix, changes []SubjectChange) (tree, error) {
 	if err := b.read(p, old.hash); err != nil { // b.read checks the hash, so that a damaged row stays out of the next root
 		return tree{}, err
 	}

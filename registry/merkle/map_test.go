@@ -57,13 +57,13 @@ func TestMapMatchesReferenceModel(t *testing.T) {
 	})
 }
 
-// checkBucketRanges checks two properties of BucketRange. First, Update must be able to turn the map m into the map "next" with
+// checkBucketRanges checks two properties of BucketKeyRange. First, Update must be able to turn the map m into the map "next" with
 // only the rows in the returned ranges. Second, no range may be larger than a bucket.
-func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStore) {
+func checkBucketRanges(t rapid.TB, m, next Map, changes []SubjectChange, store *memStore) {
 	t.Helper()
 	fetched := newMemStore(3)
 	for _, c := range changes {
-		first, last := m.BucketRange(c.Key)
+		first, last := m.BucketKeyRange(c.Key)
 		rows := store.cursor()
 		count := 0
 		for k, row, _ := rows.Seek(first); row != nil && compare(&k, &last) <= 0; k, row, _ = rows.Next() {
@@ -83,10 +83,10 @@ func checkBucketRanges(t rapid.TB, m, next Map, changes []Change, store *memStor
 }
 
 // changesOf returns the contents as changes, sorted by key.
-func changesOf(contents map[Key]Opening) []Change {
-	changes := make([]Change, 0, len(contents))
+func changesOf(contents map[Key]Opening) []SubjectChange {
+	changes := make([]SubjectChange, 0, len(contents))
 	for k, o := range contents {
-		changes = append(changes, Change{k, o})
+		changes = append(changes, SubjectChange{k, o})
 	}
 	return sorted(changes)
 }
@@ -127,10 +127,10 @@ func checkStored(t rapid.TB, m, published Map, store *memStore) {
 	}
 
 	// Undoing the changes since the published size must give the published root.
-	var changes []Change
+	var changes []SubjectChange
 	for k, row, _ := store.cursor().Seek(Key{}); row != nil; k, row, _ = rowAfter(store, k) {
 		if o := row.OpeningAt(published.LogSize()); o != row.OpeningAt(m.LogSize()) {
-			changes = append(changes, Change{k, o})
+			changes = append(changes, SubjectChange{k, o})
 		}
 	}
 

@@ -112,14 +112,14 @@ func (c *cursor) Next() (Key, Row, error) {
 
 // write stores changes at the given log size, as a registry does for each batch. The "kept" arguments are the older sizes at
 // which the rows must stay readable.
-func (m *memStore) write(size int64, changes []Change, kept ...int64) {
+func (m *memStore) write(size int64, changes []SubjectChange, kept ...int64) {
 	for _, c := range changes {
 		m.set(c.Key, m.row(c.Key).WithOpening(size, c.Opening, kept...))
 	}
 }
 
-func sorted(changes []Change) []Change {
-	slices.SortFunc(changes, func(a, b Change) int { return compare(&a.Key, &b.Key) })
+func sorted(changes []SubjectChange) []SubjectChange {
+	slices.SortFunc(changes, func(a, b SubjectChange) int { return compare(&a.Key, &b.Key) })
 	return changes
 }
 

@@ -131,7 +131,7 @@ func TestMapOperationsDetectCorruptRow(t *testing.T) {
 	wantKind(t, err, Damaged)
 
 	// A duplicate key is the caller's mistake, so it must not be reported as corruption.
-	_, err = m.Update(11, []Change{changes[5], changes[5]}, store.cursor(), nil)
+	_, err = m.Update(11, []SubjectChange{changes[5], changes[5]}, store.cursor(), nil)
 	wantKind(t, err, Invalid)
 }
 

@@ -43,7 +43,7 @@ func (s *source) read(p prefix, hash Hash) error {
 }
 
 // change applies changes to the subjects that were just read.
-func (s *source) change(changes []Change) {
+func (s *source) change(changes []SubjectChange) {
 	old := s.next
 	// The new list is built in the same slice as the old list, and starts at this index.
 	read := len(s.next)

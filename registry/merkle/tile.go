@@ -24,8 +24,8 @@ type Tile struct {
 	Width int   // 1 to 256
 }
 
-// ParseTile parses a path such as tile/0/x001/x234/067 or tile/entries/000.p/5. The error's kind is Invalid.
-func ParseTile(path string) (Tile, error) {
+// ParseTilePath parses a path such as tile/0/x001/x234/067 or tile/entries/000.p/5. The error's kind is Invalid.
+func ParseTilePath(path string) (Tile, error) {
 	level, rest, _ := strings.Cut(strings.TrimPrefix(path, "tile/"), "/")
 	if level == "entries" {
 		level = "data" // package tlog calls this level "data"
@@ -52,13 +52,13 @@ func (t Tile) ExistsAtSize(logSize int64) bool {
 	return t.Index <= logSize/tileWidth && t.Index*tileWidth+int64(t.Width) <= logSize>>(tileHeight*max(t.Level, 0))
 }
 
-// AppendEntry appends a leaf to an entry bundle: its length in 2 bytes, and the leaf.
-func AppendEntry(bundle []byte, l Leaf) []byte {
+// AppendToEntryBundle appends a leaf to an entry bundle: its length in 2 bytes, and the leaf.
+func AppendToEntryBundle(bundle []byte, l Leaf) []byte {
 	return append(binary.BigEndian.AppendUint16(bundle, LeafSize), l.b[:]...)
 }
 
-// ParseEntries parses an entry bundle of 1 to 256 leaves. The error's kind is Invalid.
-func ParseEntries(bundle []byte) ([]Leaf, error) {
+// ParseEntryBundle parses an entry bundle of 1 to 256 leaves. The error's kind is Invalid.
+func ParseEntryBundle(bundle []byte) ([]Leaf, error) {
 	const size = 2 + LeafSize
 	n := len(bundle) / size
 	if len(bundle)%size != 0 || n < 1 || n > tileWidth {

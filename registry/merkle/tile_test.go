@@ -23,7 +23,7 @@ func TestParseTileAcceptsOnlyCanonicalPaths(t *testing.T) {
 	}
 
 	for path, want := range cases {
-		if got, err := ParseTile(path); err != nil || got != want || got.Path() != path {
+		if got, err := ParseTilePath(path); err != nil || got != want || got.Path() != path {
 			t.Errorf("ParseTile(%s) = %+v, %v with path %s, want %+v", path, got, err, got.Path(), want)
 		}
 	}
@@ -37,7 +37,7 @@ func TestParseTileAcceptsOnlyCanonicalPaths(t *testing.T) {
 		"/tile/0/000", "tile/0/000/", "tile/entries/0", "tile/0/x999/x999/x999/x999/x999/x999/x999/999",
 		"tile/0/../000",
 	} {
-		got, err := ParseTile(path)
+		got, err := ParseTilePath(path)
 		if err == nil {
 			t.Errorf("%s: got %+v, expected that it is refused", path, got)
 			continue
@@ -75,16 +75,16 @@ func TestTileExistsOnlyIfLogContainsAllItsHashes(t *testing.T) {
 	}
 }
 
-// ParseEntries reads back what AppendEntry wrote, and refuses empty, truncated, oversized or corrupt input.
+// ParseEntryBundle reads back what AppendToEntryBundle wrote, and refuses empty, truncated, oversized or corrupt input.
 func TestParseEntriesAcceptsOnlyWellFormedInput(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
 	var bundle []byte
 	for _, l := range leaves {
-		bundle = AppendEntry(bundle, l)
+		bundle = AppendToEntryBundle(bundle, l)
 	}
 
-	got, err := ParseEntries(bundle)
+	got, err := ParseEntryBundle(bundle)
 	if err != nil || !slices.Equal(got, leaves) {
 		t.Errorf("round trip: got %d leaves, %v, want the same %d leaves", len(got), err, len(leaves))
 	}
@@ -97,11 +97,11 @@ func TestParseEntriesAcceptsOnlyWellFormedInput(t *testing.T) {
 	badVersion[2+LeafSize+2] = 0 // the first byte of the second leaf
 
 	for _, bad := range [][]byte{nil, bundle[1:], bundle[:len(bundle)-1], tooMany, badLength, badVersion} {
-		_, err := ParseEntries(bad)
+		_, err := ParseEntryBundle(bad)
 		wantKind(t, err, Invalid)
 	}
 
-	if _, err := ParseEntries(tooMany[2+LeafSize:]); err != nil {
+	if _, err := ParseEntryBundle(tooMany[2+LeafSize:]); err != nil {
 		t.Errorf("256 entries: unexpected error: %v", err)
 	}
 }

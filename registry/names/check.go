@@ -26,9 +26,9 @@ const (
 	zeroWidthJoiner    = '\u200d'
 )
 
-// Check rejects a name that could deceive its reader, as the package comment describes. The error identifies an offending
+// CheckNotDeceptive rejects a name that could deceive its reader, as the package comment describes. The error identifies an offending
 // character and says what to write instead, or reports that the name has no letter or digit.
-func Check(name string) error {
+func CheckNotDeceptive(name string) error {
 	if err := check(name, letter); err != nil {
 		return err
 	}
@@ -61,9 +61,9 @@ func Check(name string) error {
 	return nil
 }
 
-// CheckText rejects control, invisible and private-use characters, and those that Unicode 17 does not assign. Use it for text
+// CheckVisibleText rejects control, invisible and private-use characters, and those that Unicode 17 does not assign. Use it for text
 // other than names.
-func CheckText(text string) error { return check(text, space) }
+func CheckVisibleText(text string) error { return check(text, space) }
 
 // check rejects each character whose kind is lower than the argument "from". There are two exceptions: single spaces inside the
 // text, and joiners that affect rendering.

@@ -25,7 +25,7 @@ const (
 	punctuation              // punctuation, including currency and number signs
 )
 
-// class holds the character properties that Check needs.
+// class holds the character properties that CheckNotDeceptive needs.
 type class struct {
 	kind kind
 	// order is the sort key for the combining marks on a letter. A character with order 0 is never moved.

@@ -26,7 +26,7 @@ func TestCheckAcceptsRealNames(t *testing.T) {
 		"株式会社山﨑", "髙﨑銀行", "e-ΕΦΚΑ", "IT-Парк", "র\u200d্যাব", "ব্র্যাক ব্যাংক", "1.º de Maio", "Escola 2ª",
 		"Banco Nº 5", "Escola (Nº 2)", "Colegio Mª Auxiliadora",
 	} {
-		if err := Check(Normalize(name)); err != nil {
+		if err := CheckNotDeceptive(Normalize(name)); err != nil {
 			t.Errorf("Check(%q): unexpected error: %v", name, err)
 		}
 	}
@@ -101,7 +101,7 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 	}
 
 	for _, tt := range cases {
-		if err := Check(tt.name); err == nil || !strings.Contains(err.Error(), tt.wantText) {
+		if err := CheckNotDeceptive(tt.name); err == nil || !strings.Contains(err.Error(), tt.wantText) {
 			t.Errorf("%s: Check(%+q) = %v, want an error with %q", tt.what, tt.name, err, tt.wantText)
 		}
 	}
@@ -123,7 +123,7 @@ func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
 	}
 
 	for text, good := range cases {
-		if err := CheckText(text); (err == nil) != good {
+		if err := CheckVisibleText(text); (err == nil) != good {
 			t.Errorf("CheckText(%+q) = %v, want valid: %t", text, err, good)
 		}
 	}
@@ -198,7 +198,7 @@ func TestFoldedNamesIgnoreCaseAndAccents(t *testing.T) {
 
 func BenchmarkCheck(b *testing.B) {
 	for b.Loop() {
-		if Check("Société Générale de Surveillance") != nil {
+		if CheckNotDeceptive("Société Générale de Surveillance") != nil {
 			b.Fatal("Check refused a valid name")
 		}
 	}

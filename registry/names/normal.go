@@ -31,7 +31,7 @@ const firstMark = 0x300
 
 // Normalize returns the name in Unicode normalisation form NFC, which composes a letter and its marks into one character where
 // possible. Some keyboards and file systems write "é" as two characters. The pair looks the same as the single character, but is
-// a different string. For characters that Check rejects, the result may differ from NFC.
+// a different string. For characters that CheckNotDeceptive rejects, the result may differ from NFC.
 func Normalize(name string) string {
 	if !strings.ContainsFunc(name, func(c rune) bool { return c >= firstMark }) {
 		return name

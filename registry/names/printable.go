@@ -10,8 +10,8 @@ var ignorable = [][2]rune{
 	{0xfe00, 0xfe0f}, {0xffa0, 0xffa0}, {0xe0100, 0xe01ef},
 }
 
-// IsPrint is unicode.IsPrint as of Unicode 17, whichever release of Go has built the program.
-func IsPrint(c rune) bool {
+// IsPrintable is unicode.IsPrint as of Unicode 17, whichever release of Go has built the program.
+func IsPrintable(c rune) bool {
 	k, _ := classOf(c)
 	if k.kind == invisible {
 		return slices.ContainsFunc(ignorable, func(r [2]rune) bool { return r[0] <= c && c <= r[1] })

@@ -11,7 +11,7 @@ func TestIsPrintMatchesUnicode17(t *testing.T) {
 	for c := range rune(unicode.MaxRune + 1) {
 		k, _ := classOf(c)
 		addedLater := k.kind == unassigned && unicode.Version != "17.0.0"
-		if want := unicode.IsPrint(c) && !addedLater; IsPrint(c) != want {
+		if want := unicode.IsPrint(c) && !addedLater; IsPrintable(c) != want {
 			t.Errorf("IsPrint(%U) = %t, want %t", c, !want, want)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func FuzzDetach(f *testing.F) {
 	// The seed is a well-formed arrival of Alice's passport, built from an in-memory registry.
 	r := rogue.New()
-	b := r.Seal().Bundle(r.Alice, proof.Query{})
+	b := r.SealAndSnapshot().RecordBundle(r.Alice, proof.Query{})
 	b.Record.Closings = []proof.Closing{{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map}}
 	arrival := rogue.Must(wallet.Closing{Bundle: b}.Arrival(testkit.Key(), "xz", time.Now()))
 	f.Add(proof.Attach(arrival, b.JSON()))

@@ -40,11 +40,11 @@ func play(t *testing.T, r *rogue.Registry, changes string) {
 		case "deactivates":
 			r.SignAndAppendOperation(keyOf(signer), registry.Content{ID: r.Vault, Act: registry.Deactivate})
 		case "suspends":
-			r.Accredit(r.Vault, registry.OrgSuspended, 1)
+			r.SetOrgStatus(r.Vault, registry.OrgSuspended, 1)
 		case "revokes":
-			r.Accredit(r.Vault, registry.OrgRevoked, 1)
+			r.SetOrgStatus(r.Vault, registry.OrgRevoked, 1)
 		case "raises epoch":
-			r.Accredit(r.Vault, registry.OrgActive, 2)
+			r.SetOrgStatus(r.Vault, registry.OrgActive, 2)
 		default:
 			t.Fatalf("unknown change %q", change)
 		}
@@ -54,7 +54,7 @@ func play(t *testing.T, r *rogue.Registry, changes string) {
 func proveProvider(t *testing.T, r *rogue.Registry) (*proof.Subject, proof.Checkpoint) {
 	t.Helper()
 	trust := rogue.Must(proof.ParseTrust([]byte("log " + r.VerifierKey() + "\nquorum none\n")))
-	answer, err := proof.Verify(r.Seal().Bundle(r.Vault, proof.Query{}), trust, nil, time.Now().Add(r.Skew))
+	answer, err := proof.Verify(r.SealAndSnapshot().RecordBundle(r.Vault, proof.Query{}), trust, nil, time.Now().Add(r.Skew))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ func TestParseRejectsDamagedInput(t *testing.T) {
 		flipped := slices.Clone(stored)
 		flipped[i] ^= 1
 		for name, damaged := range map[string][]byte{"flipped": flipped, "truncated": stored[:i]} {
-			if _, err := ParseMark(damaged); !errors.Is(err, ErrDamaged) {
+			if _, err := ParseMark(damaged); !errors.Is(err, ErrDamagedMark) {
 				t.Errorf("%s at byte %d: got %v, want ErrDamaged", name, i, err)
 			}
 		}

@@ -128,8 +128,8 @@ func (m Mark) Before(other Mark) bool {
 
 const format = 1
 
-// ErrDamaged is returned by ParseMark for corrupt input.
-var ErrDamaged = errors.New("the stored summary of a record is damaged")
+// ErrDamagedMark is returned by ParseMark for corrupt input.
+var ErrDamagedMark = errors.New("the stored summary of a record is damaged")
 
 // Bytes encodes m for storage. All numbers are big-endian:
 //
@@ -151,7 +151,7 @@ func (m Mark) Bytes() []byte {
 func ParseMark(encoded []byte) (m Mark, _ error) {
 	end := len(encoded) - crc32.Size
 	if end < 1 || binary.BigEndian.Uint32(encoded[end:]) != crc32.ChecksumIEEE(encoded[:end]) {
-		return m, ErrDamaged
+		return m, ErrDamagedMark
 	}
 	if err := formatversion.Check("the stored summary of a record", int(encoded[0]), format); err != nil {
 		return m, err
@@ -164,7 +164,7 @@ func ParseMark(encoded []byte) (m Mark, _ error) {
 		}
 		n, err := binary.Decode(rest, binary.BigEndian, part)
 		if err != nil {
-			return Mark{}, ErrDamaged
+			return Mark{}, ErrDamagedMark
 		}
 		rest = rest[n:]
 	}

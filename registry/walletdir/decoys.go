@@ -32,9 +32,9 @@ type knownDecoys struct {
 	Decoys []registry.Digest `json:"decoys"`
 }
 
-// Add is like Draft.AddStrand, but can also replace a decoy that was made with another key. The digest list grows only if no
+// AddToDraft is like Draft.AddStrand, but can also replace a decoy that was made with another key. The digest list grows only if no
 // decoy is left, or if the decoys cannot be identified.
-func (p StrandAdder) Add(ctx context.Context, draft *wallet.Draft, strand registry.Disclosure) error {
+func (p StrandAdder) AddToDraft(ctx context.Context, draft *wallet.Draft, strand registry.Disclosure) error {
 	trial := wallet.Create("", draft.Record)
 	if trial.AddStrand(p.Key, strand) != nil || len(trial.Record.Strands) > len(draft.Record.Strands) {
 		decoys, err := p.othersDecoys(ctx, draft)
@@ -69,13 +69,13 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 		p.Say("WARNING: your passport still has the decoys (dummy entries) that other keys added. "+
 			"They cannot be told apart from real strands, since the registry does not show your strands: %v", err)
 		return nil, nil
-	case !inv.IsComplete():
+	case !inv.RegistryHasAllKnownStrands():
 		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, since %v",
 			errtag.StrandWithheld.Wrap(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
 	}
 
-	path := Path(inv.dir, "decoys", string(draft.ID.Create())+".json")
+	path := FilePath(inv.dir, "decoys", string(draft.ID.Create())+".json")
 	kept := knownDecoys{}
 	if inv.dir != "" {
 		if err := ReadJSON(path, &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -39,8 +39,8 @@ const (
 	unnamedLoss   = "digests removed that this device cannot tell from private strands"
 )
 
-// Texts returns the description of each effect, or "nothing changed".
-func (e OperationEffects) Texts() (texts []string) {
+// Descriptions returns the description of each effect, or "nothing changed".
+func (e OperationEffects) Descriptions() (texts []string) {
 	for _, effect := range e {
 		texts = append(texts, effect.Text)
 	}
@@ -74,9 +74,9 @@ func (inv *StrandInventory) EffectsOfUndoneOperation(operationSeq uint64) Operat
 	return e
 }
 
-// PublicEffects describes an operation's effects for a reader who does not own the record. It names no strand, and writes
+// DescribeEffectsForPublic describes an operation's effects for a reader who does not own the record. It names no strand, and writes
 // countries in upper case, as web pages do.
-func PublicEffects(history *registry.Replay, operationSeq uint64) []string {
+func DescribeEffectsForPublic(history *registry.Replay, operationSeq uint64) []string {
 	e := (&StrandInventory{History: history, upperCase: true}).EffectsOf(operationSeq)
 	for i := range e {
 		switch e[i].Text {
@@ -86,14 +86,14 @@ func PublicEffects(history *registry.Replay, operationSeq uint64) []string {
 			e[i].Text = "identity changed: only the accredited identity is active"
 		}
 	}
-	return e.Texts()
+	return e.Descriptions()
 }
 
 // PreviewEffects returns the effects that a planned operation would have if it disclosed the given strands. For an
 // organisation, planned.Iat must be set, because that time distinguishes a stolen key from a retired one.
 func (inv *StrandInventory) PreviewEffects(planned registry.Content, strands ...registry.Disclosure) OperationEffects {
 	inv.add(strands)
-	return inv.effects(inv.History.InForce(), planned, inv.IsComplete())
+	return inv.effects(inv.History.InForce(), planned, inv.RegistryHasAllKnownStrands())
 }
 
 // effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests in that

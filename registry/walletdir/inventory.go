@@ -82,11 +82,11 @@ func (inv *StrandInventory) signed(digest registry.Digest) bool {
 		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })
 }
 
-// IsFetched reports whether FetchPrivateStrands has succeeded.
-func (inv *StrandInventory) IsFetched() bool { return inv.stated != nil }
+// HasFetchedPrivateStrands reports whether FetchPrivateStrands has succeeded.
+func (inv *StrandInventory) HasFetchedPrivateStrands() bool { return inv.stated != nil }
 
-// IsComplete reports whether FetchPrivateStrands has succeeded, and has returned every current strand that this device knows.
-func (inv *StrandInventory) IsComplete() bool {
+// RegistryHasAllKnownStrands reports whether FetchPrivateStrands has succeeded, and has returned every current strand that this device knows.
+func (inv *StrandInventory) RegistryHasAllKnownStrands() bool {
 	return inv.stated != nil && !slices.ContainsFunc(inv.CurrentStrands(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]
 		return !stated

@@ -96,8 +96,8 @@ type checkState struct {
 	ToldAt       time.Time `json:"toldAt,omitzero"`
 }
 
-// RecordSuccess records a check that found no changes.
-func (m RecordMonitor) RecordSuccess() error {
+// SaveSuccessfulCheck records a check that found no changes.
+func (m RecordMonitor) SaveSuccessfulCheck() error {
 	return m.update(func(s *checkState, _ bool) error { *s = checkState{}; return nil })
 }
 
@@ -109,9 +109,9 @@ func (m RecordMonitor) ReportChanges(n HolderNotice) error {
 	})
 }
 
-// ReportFailure sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until checks
+// ReportFailedCheck sends a notice that a check has failed. If the registry is only unavailable, the notice is delayed until checks
 // have failed for Grace.
-func (m RecordMonitor) ReportFailure(cause error) error {
+func (m RecordMonitor) ReportFailedCheck(cause error) error {
 	return m.update(func(s *checkState, remembers bool) error {
 		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
 			s.FailingSince = m.Now
@@ -151,7 +151,7 @@ func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 // update calls the function even if the state cannot be loaded. The function then gets an empty state, and its "remembers"
 // argument is false.
 func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) error {
-	path := Path(m.Dir, "checks", string(m.Record.Create())+".json")
+	path := FilePath(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: FileFormatVersion}
 	err := ReadJSON(path, &s)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
@@ -169,7 +169,7 @@ func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) 
 // ExplainOperation describes, in indented lines, what an operation has changed and how long it can be undone. undoDeadline
 // is zero if the operation cannot be undone.
 func ExplainOperation(inv *StrandInventory, operation registry.Accepted, now time.Time) (lines []string, undoDeadline time.Time) {
-	for _, text := range inv.EffectsOf(operation.Operation.Seq).Texts() {
+	for _, text := range inv.EffectsOf(operation.Operation.Seq).Descriptions() {
 		lines = append(lines, "  "+text)
 	}
 	window := inv.History.Window()

@@ -27,12 +27,12 @@ func TestMonitorReportsChangesAndOutages(t *testing.T) {
 	}
 
 	// The possible results of checking the passport.
-	passed := RecordMonitor.RecordSuccess
+	passed := RecordMonitor.SaveSuccessfulCheck
 	unreachable := func(m RecordMonitor) error {
-		return m.ReportFailure(registry.Errorf(registry.Unavailable, "no answer"))
+		return m.ReportFailedCheck(registry.Errorf(registry.Unavailable, "no answer"))
 	}
 	unverifiable := func(m RecordMonitor) error {
-		return m.ReportFailure(registry.Errorf(registry.Unverifiable, "rewritten"))
+		return m.ReportFailedCheck(registry.Errorf(registry.Unverifiable, "rewritten"))
 	}
 	changed := func(ops ...string) func(RecordMonitor) error {
 		return func(m RecordMonitor) error { return m.ReportChanges(HolderNotice{about: ops}) }

@@ -12,19 +12,19 @@ import (
 
 // Owner identifies the passport and the device keys of a wallet directory.
 type Owner struct {
-	V        int         `json:"v"`
-	Passport registry.ID `json:"passport,omitzero"`
-	Registry string      `json:"registry,omitzero"` // comma-separated base URLs
-	Keys     KeyNames    `json:"keys,omitzero"`     // empty until Init or Recover has finished
+	V        int            `json:"v"`
+	Passport registry.ID    `json:"passport,omitzero"`
+	Registry string         `json:"registry,omitzero"` // comma-separated base URLs
+	Keys     DeviceKeyNames `json:"keys,omitzero"`     // empty until Init or Recover has finished
 
-	Unfinished string   `json:"unfinished,omitzero"` // "init" or "recover"
-	NewKeys    KeyNames `json:"newKeys,omitzero"`    // the keys that the unfinished step has created
+	Unfinished string         `json:"unfinished,omitzero"` // "init" or "recover"
+	NewKeys    DeviceKeyNames `json:"newKeys,omitzero"`    // the keys that the unfinished step has created
 
 	NewSheet jws.Multikey `json:"newSheet,omitzero"` // the new key, while a lost recovery sheet is being replaced
 }
 
-// KeyNames has the names of one device's keys in the wallet directory.
-type KeyNames struct {
+// DeviceKeyNames has the names of one device's keys in the wallet directory.
+type DeviceKeyNames struct {
 	Rotation string `json:"rotation"`
 	Grant    string `json:"grant"`
 	Auth     string `json:"auth"`
@@ -38,7 +38,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 		return o, nil
 	}
 
-	path := Path(dir, ownerFile)
+	path := FilePath(dir, ownerFile)
 	err = ReadJSON(path, &o)
 	if errors.Is(err, fs.ErrNotExist) {
 		return o, nil
@@ -55,7 +55,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 }
 
 // IsSetUp reports whether the wallet's set-up is complete, which means that the passport lists the device's keys.
-func (o Owner) IsSetUp() bool { return o.Keys != KeyNames{} }
+func (o Owner) IsSetUp() bool { return o.Keys != DeviceKeyNames{} }
 
 // CheckSetUp returns an error of kind Invalid if the wallet directory has no passport to open.
 func (o Owner) CheckSetUp(dir wallet.Dir) error {
@@ -75,5 +75,5 @@ func (o Owner) UnfinishedSetupError(dir wallet.Dir) error {
 
 func (o Owner) Write(dir wallet.Dir) error {
 	o.V = FileFormatVersion
-	return WriteJSON(Path(dir, ownerFile), o)
+	return WriteJSON(FilePath(dir, ownerFile), o)
 }

@@ -40,9 +40,9 @@ type lastSent struct {
 	Operation string `json:"operation"`
 }
 
-// RecordSentOperation records an operation that a registry has accepted, so that ListPassports includes the operation's passport
+// RememberSentOperation records an operation that a registry has accepted, so that ListPassports includes the operation's passport
 // even without a proof.
-func RecordSentOperation(dir wallet.Dir, registryURL string, sent wallet.Letter) error {
+func RememberSentOperation(dir wallet.Dir, registryURL string, sent wallet.Letter) error {
 	if dir == "" || sent.IsStatement() {
 		return nil
 	}
@@ -50,7 +50,7 @@ func RecordSentOperation(dir wallet.Dir, registryURL string, sent wallet.Letter)
 	if err != nil {
 		return err
 	}
-	path := Path(dir, "passports", string(sent.ID.Create())+".json")
+	path := FilePath(dir, "passports", string(sent.ID.Create())+".json")
 	if _, unknown := os.Stat(path); unknown != nil && (op.Record == nil || op.Record.Kind != registry.Passport) {
 		return nil
 	}
@@ -106,10 +106,10 @@ func ListPassports(dir wallet.Dir) (list []*PassportSummary, skippedFiles error)
 }
 
 func jsonFiles(dir wallet.Dir, folder string) (paths []string) {
-	entries, _ := hostfs.ReadDir(Path(dir, folder)) // a new wallet has no such folder
+	entries, _ := hostfs.ReadDir(FilePath(dir, folder)) // a new wallet has no such folder
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), ".json") {
-			paths = append(paths, Path(dir, folder, e.Name()))
+			paths = append(paths, FilePath(dir, folder, e.Name()))
 		}
 	}
 	return paths

@@ -67,7 +67,7 @@ func WriteJSON(path string, content any) error {
 	return durable.Replace(path, append(text, '\n'), 0o600)
 }
 
-// Path returns the path of a file in a wallet directory.
-func Path(dir wallet.Dir, elements ...string) string {
+// FilePath returns the path of a file in a wallet directory.
+func FilePath(dir wallet.Dir, elements ...string) string {
 	return filepath.Join(string(dir), filepath.Join(elements...))
 }

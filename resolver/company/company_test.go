@@ -165,7 +165,7 @@ func TestTokenIsNotRequestedFromUnverifiedProvider(t *testing.T) {
 
 	// The provider is suspended.
 	s.SetLookupFault(s.vault.ID, nil)
-	s.vault.Accredit(registry.OrgSuspended, 1)
+	s.vault.PublishAccreditation(registry.OrgSuspended, 1)
 	s.wantReason(grant.ProviderInactive, errOf(s.accept(&g)))
 	if asked.Load() {
 		t.Error("the gate was asked for a token")
@@ -224,7 +224,7 @@ func TestInvalidGrantIsRejectedEvenIfGateIssuesToken(t *testing.T) {
 	for reason, end := range map[grant.Reason]func(*scene){
 		grant.Expired: func(s *scene) { s.AdvanceClock(400 * 24 * time.Hour) },
 		// A new epoch of accreditation (2 instead of 1) means that the shop has a new owner.
-		grant.EpochChanged: func(s *scene) { s.shop.Accredit(registry.OrgActive, 2) },
+		grant.EpochChanged: func(s *scene) { s.shop.PublishAccreditation(registry.OrgActive, 2) },
 	} {
 		t.Run(string(reason), func(t *testing.T) {
 			s := newScene(t)

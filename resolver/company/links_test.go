@@ -57,7 +57,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s.wantReason(grant.UseNotAccredited, errOf(s.alice.SessionAt(s.vault).Deposit(t.Context(), rogue.Must(showing(attestation.Text()).Sign(s.alice.Grant)))))
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
 	s.shop.PublishChanges()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.shop.PublishAccreditation(registry.OrgActive, 1)
 
 	// A grant that contains only the link and its claim gives no access to files.
 	asked.Permission = grant.Permission{Purpose: gatetest.Purpose}
@@ -80,7 +80,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	s.wantReason(grant.OutsideGrant, errOf(under.Get(t.Context(), s.path, "a.txt")))
 
 	// The attestor is suspended, and Alice removes her strands and revokes the grant.
-	telecom.Accredit(registry.OrgSuspended, 1)
+	telecom.PublishAccreditation(registry.OrgSuspended, 1)
 	s.alice.Strands = []registry.Digest{}
 	s.alice.PublishChanges()
 	s.ExpireCaches()

@@ -225,7 +225,7 @@ func TestUnrelatedStrandIsNotAccessedForRecords(t *testing.T) {
 	email, _ := shape.Find("email")
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)
 	s.shop.PublishChanges()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.shop.PublishAccreditation(registry.OrgActive, 1)
 	path := s.alice.AddStrand(s.vault, "email", registry.Granted, email.Class).Strand.Path
 	s.noError(s.alice.SessionAt(s.vault).Put(t.Context(), path, "email/current.ndjson", upload(string(email.Example()))))
 
@@ -301,9 +301,9 @@ func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	wantSignature("valid:shop")
 
 	// The shop is suspended, and then accredited under a new owner (epoch 2).
-	s.shop.Accredit(registry.OrgSuspended, 1)
+	s.shop.PublishAccreditation(registry.OrgSuspended, 1)
 	wantSignature("void:signer-inactive")
-	s.shop.Accredit(registry.OrgActive, 2)
+	s.shop.PublishAccreditation(registry.OrgActive, 2)
 	wantSignature("void:epoch-changed")
 	s.shop.Keys[0].Retired = new(s.Now().Unix()) // the key is retired as stolen after it signed the files
 	s.AdvanceClock(time.Minute)

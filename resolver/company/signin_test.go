@@ -91,7 +91,7 @@ func TestSignInProvesControlOfPassport(t *testing.T) {
 	s.noError(errOf(s.signIn(next, nil)))
 
 	// The shop is suspended, and then Alice's registry goes down.
-	s.shop.Accredit(registry.OrgSuspended, 1)
+	s.shop.PublishAccreditation(registry.OrgSuspended, 1)
 	s.wantReason(grant.GranteeInactive, errOf(s.signIn(next, nil)))
 	s.SetLookupFault(s.alice.ID, gatetest.RespondUnavailable)
 	s.wantReason(grant.CountryUnreachable, errOf(s.signIn(next, nil)))
@@ -150,7 +150,7 @@ func TestSignInNeedsGrantIfDataIsRequested(t *testing.T) {
 	}
 
 	// The shop has a new owner.
-	s.shop.Accredit(registry.OrgActive, 2)
+	s.shop.PublishAccreditation(registry.OrgActive, 2)
 	s.wantReason(grant.EpochChanged, errOf(s.signIn(s.alice.Grant, linked)))
 }
 

@@ -128,7 +128,7 @@ func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 // An inactive provider is not trusted with data, but may still tell the company where a grant has moved.
 func TestInactiveProviderCanStillPointToSuccessorGrant(t *testing.T) {
 	for what, end := range map[string]func(*gatetest.Vault){
-		"suspended": func(v *gatetest.Vault) { v.Accredit(registry.OrgSuspended, 1) },
+		"suspended": func(v *gatetest.Vault) { v.PublishAccreditation(registry.OrgSuspended, 1) },
 		"closed":    func(v *gatetest.Vault) { v.Deactivate() },
 	} {
 		t.Run(what, func(t *testing.T) {

@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Path is the URL prefix of the explorer's pages.
-const Path = "/explorer/"
+// URLPrefix is the URL prefix of the explorer's pages.
+const URLPrefix = "/explorer/"
 
 // The pages are public, and a page can cause requests to registries. Those requests are therefore rate-limited, both per visitor
 // and in total.
@@ -108,7 +108,7 @@ var busy = message(http.StatusTooManyRequests, "Too many lookups", "The explorer
 // visit is an Explorer together with the client that it is serving, for per-client rate limits.
 type visit struct {
 	*Explorer
-	from limit.Source
+	from limit.ClientSource
 }
 
 // chargeRequest counts one registry request against the visitor's rate limit and the total rate limit. It returns errBusy if
@@ -116,7 +116,7 @@ type visit struct {
 func (e visit) chargeRequest(registry.Country) error { return e.spend(1) }
 
 func (e visit) spend(questions float64) error {
-	if now := time.Now(); e.each.Take(e.from, questions, now) > 0 || e.all.Take(limit.Source{}, questions, now) > 0 {
+	if now := time.Now(); e.each.Take(e.from, questions, now) > 0 || e.all.Take(limit.ClientSource{}, questions, now) > 0 {
 		return errBusy
 	}
 	return nil
@@ -129,12 +129,12 @@ type Router interface {
 
 // Mount adds the pages to a server's routes.
 func (e *Explorer) Mount(r Router) {
-	r.Handle(Path+"*", e.serve)
-	r.Handle(strings.TrimSuffix(Path, "/"), e.serve)
+	r.Handle(URLPrefix+"*", e.serve)
+	r.Handle(strings.TrimSuffix(URLPrefix, "/"), e.serve)
 }
 
 func (e *Explorer) serve(w http.ResponseWriter, r *http.Request) error {
-	route, below := strings.CutPrefix(r.URL.Path, Path)
+	route, below := strings.CutPrefix(r.URL.Path, URLPrefix)
 	h := w.Header()
 	h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; "+
 		"base-uri 'none'; frame-ancestors 'none'")

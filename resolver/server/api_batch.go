@@ -160,6 +160,6 @@ func (b *fetchedBatch) writeTo(w lookup.LineWriter) error {
 		}
 	}
 
-	_ = w.End()
+	_ = w.FinishResponse()
 	return nil
 }

@@ -23,7 +23,7 @@ import (
 func openAt(t *testing.T, r *rogue.Registry, config Config) (*Server, *rogue.Node) {
 	node := rogue.NewNode()
 	t.Cleanup(node.Close)
-	node.SetHandler(r.Seal())
+	node.SetHandler(r.SealAndSnapshot())
 
 	config.Data = t.TempDir()
 	config.Pinned = rogue.Must(resolver.Pinned([]byte("log "+r.VerifierKey()+"\nquorum none\n"), node.URL))
@@ -65,7 +65,7 @@ func TestQueuedChangeFeedRequestUsesLittleMemory(t *testing.T) {
 	s, node := openAt(t, r, following)
 	_, cursor := s.resolver.Changes(t.Context(), resolver.Cursor{})
 	r.AppendFillerLeaves(wire.MaxChanged)
-	node.SetHandler(r.Seal())
+	node.SetHandler(r.SealAndSnapshot())
 	s.resolver.AwaitChanges(t.Context(), cursor)
 
 	shared := s.api.Resources

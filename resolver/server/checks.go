@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Checks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are still
+// ReadinessChecks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are still
 // served.
-func (s *Server) Checks() readiness.CheckList {
-	evidence := s.fetchLog.EvidenceCount()
+func (s *Server) ReadinessChecks() readiness.CheckList {
+	evidence := s.fetchLog.CountEvidenceFiles()
 	return append(zonewatch.ReadinessChecks(s.zone, s.config.Zone.Now()),
 		readiness.Fail.Check("zone", s.checkZone()),
 		readiness.Fail.Check("cache", s.store.check()),

@@ -47,7 +47,7 @@ func writeJSON(w http.ResponseWriter, body any) {
 // sparseList is a fake node whose organisation list has pages 0 to 4. All pages are empty, except that page 2 lists the vault.
 // Requests fail for page number failsAt and all later pages.
 func sparseList(r *rogue.Registry, failsAt int) http.HandlerFunc {
-	view := r.Seal()
+	view := r.SealAndSnapshot()
 	return func(w http.ResponseWriter, request *http.Request) {
 		if request.URL.Path != wire.PathOrganisations {
 			view.ServeHTTP(w, request)

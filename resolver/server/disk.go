@@ -94,7 +94,7 @@ func checkRoomToOpen(dir, path string) error {
 		}
 	}
 
-	if free, err := vfsutil.FreeSpace(dir); err == nil && free < need {
+	if free, err := vfsutil.FreeBytes(dir); err == nil && free < need {
 		return registry.Errorf(registry.Unavailable,
 			"the disk of %s is full: it has %d KiB free, and opening the cache needs %d KiB: free some space", dir, free>>10, need>>10)
 	}

@@ -33,8 +33,8 @@ func TestExplorerReportsUnreachableProviderCountry(t *testing.T) {
 	homeNode, abroadNode := rogue.NewNode(), rogue.NewNode()
 	defer homeNode.Close()
 	defer abroadNode.Close()
-	homeNode.SetHandler(home.Seal())
-	abroadNode.SetHandler(abroad.Seal())
+	homeNode.SetHandler(home.SealAndSnapshot())
+	abroadNode.SetHandler(abroad.SealAndSnapshot())
 
 	var skew atomic.Int64
 	trust := fmt.Appendf(nil, "log %s %s\nlog %s %s\nquorum none\n", home.VerifierKey(), homeNode.URL, abroad.VerifierKey(), abroadNode.URL)
@@ -58,7 +58,7 @@ func TestExplorerSendsSearchRequestsConcurrently(t *testing.T) {
 	allArrived := make(chan struct{})
 
 	r := rogue.New()
-	sealed := r.Seal()
+	sealed := r.SealAndSnapshot()
 	node := rogue.NewNode()
 	defer node.Close()
 	node.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
@@ -88,7 +88,7 @@ func TestExplorerSendsSearchRequestsConcurrently(t *testing.T) {
 func TestExplorerSearchToleratesSlowRegistry(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
-	sealed := r.Seal()
+	sealed := r.SealAndSnapshot()
 	slow := http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if request.URL.Path != wire.PathOrganisations {
 			sealed.ServeHTTP(w, request)
@@ -124,7 +124,7 @@ func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 	}
 	node := rogue.NewNode()
 	defer node.Close()
-	node.SetHandler(r.Seal())
+	node.SetHandler(r.SealAndSnapshot())
 
 	var skew atomic.Int64
 	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.VerifierKey(), node.URL)
@@ -143,7 +143,7 @@ func TestExplorerFetchesLongHistoryOnce(t *testing.T) {
 
 	r.DeactivateAlice()
 	r.EraseAlice()
-	node.SetHandler(r.Seal())
+	node.SetHandler(r.SealAndSnapshot())
 	skew.Store(int64(2 * resolver.DefaultRefresh))
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
@@ -159,7 +159,7 @@ func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	r.Skew = 0
 	node := rogue.NewNode()
 	defer node.Close()
-	node.SetHandler(r.Seal())
+	node.SetHandler(r.SealAndSnapshot())
 
 	trust := fmt.Appendf(nil, "log %s %s\nquorum none\n", r.VerifierKey(), node.URL)
 	s := rogue.Must(Open(Config{Data: t.TempDir(), MinFree: 1, Pinned: rogue.Must(resolver.Pinned(trust))}, slog.New(slog.DiscardHandler)))
@@ -168,7 +168,7 @@ func TestExplorerShowsNoHistoryOfErasedPassport(t *testing.T) {
 	expectPage(t, explore(s, route), "Operation 6:")
 
 	r.EraseAlice()
-	node.SetHandler(r.Seal())
+	node.SetHandler(r.SealAndSnapshot())
 	expectPage(t, explore(s, route), "erased", "!Operation ")
 }
 
@@ -188,13 +188,13 @@ func TestExplorerRefreshesCachedRecordIfHistoryIsNewer(t *testing.T) {
 			r := rogue.New()
 			node := rogue.NewNode()
 			defer node.Close()
-			node.SetHandler(r.Seal())
+			node.SetHandler(r.SealAndSnapshot())
 			s := resolverOf(t, r, node.URL)
 			route := "record?id=" + string(r.Alice)
 			expectPage(t, explore(s, route), "https://vault.example/")
 
 			var proofs atomic.Int32
-			unchanged := r.Seal()
+			unchanged := r.SealAndSnapshot()
 			node.SetHandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 				if strings.Contains(request.URL.Path, string(r.Alice)) {
 					proofs.Add(1)
@@ -207,7 +207,7 @@ func TestExplorerRefreshesCachedRecordIfHistoryIsNewer(t *testing.T) {
 			}
 
 			row.change(r)
-			node.SetHandler(r.Seal())
+			node.SetHandler(r.SealAndSnapshot())
 			expectPage(t, explore(s, route), row.want...)
 		})
 	}

@@ -181,13 +181,13 @@ func (s *store) checkWritable() error {
 		return err
 	}
 	if err := s.background.recent(); err != nil {
-		return errors.New("the cache cannot be written: " + errtext.PublicCauseOrFallback(err))
+		return errors.New("the cache cannot be written: " + errtext.PublicCauseOrLogHint(err))
 	}
 	return nil
 }
 
 func (s *store) checkSpace() error {
-	if free, err := vfsutil.FreeSpace(string(s.Dir)); err == nil && free < s.reserve {
+	if free, err := vfsutil.FreeBytes(string(s.Dir)); err == nil && free < s.reserve {
 		return cause.DiskFull.Errorf("the resolver's disk has %d MiB free: expected at least %d MiB", free>>20, s.reserve>>20)
 	}
 	return nil
@@ -208,7 +208,7 @@ const sweepRoom = 64 << 20
 // been refreshed. The resolver then fetches that response again. The sweep also reads all other rows, so that it finds corruption
 // before a lookup does.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
-	if free, err := vfsutil.FreeSpace(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
+	if free, err := vfsutil.FreeBytes(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
 	}
 

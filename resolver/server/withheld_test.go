@@ -31,8 +31,8 @@ func TestExplorerHidesWithheldOrganisation(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := rogue.New()
-			r.Accredit(r.Vault, test.status, 2)
-			view := r.Seal()
+			r.SetOrgStatus(r.Vault, test.status, 2)
+			view := r.SealAndSnapshot()
 			described := wire.Registry{Country: rogue.DefaultCountry, Policy: registry.DefaultPolicy(rogue.DefaultCountry)}
 			if test.listed {
 				described.Withheld = []wire.Withholding{{ID: r.Vault, Reference: "case <12>"}, {ID: r.Alice, Reference: "case <12>"}}

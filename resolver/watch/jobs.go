@@ -161,7 +161,7 @@ func (j *job) outcome(i int) (recorddiff.Facts, *failure) {
 	var facts recorddiff.Facts
 	refusal := j.answers[i].Refusal
 	if refusal != nil {
-		facts = recorddiff.FactsOfError(refusal)
+		facts = recorddiff.FactsOfLookupError(refusal)
 	} else {
 		facts = recorddiff.FactsOfRecord(j.answers[i].Record)
 		refusal = &registry.Error{Kind: registry.Stale, Detail: "the resolver cannot reach its country"}

@@ -15,8 +15,8 @@ import (
 // sharedDir is a temporary directory that exists until the test binary exits.
 var sharedDir string
 
-// SharedDir returns a directory for files that all tests of a suite share. Main removes it.
-func SharedDir() string { return sharedDir }
+// SuiteTempDir returns a directory for files that all tests of a suite share. Main removes it.
+func SuiteTempDir() string { return sharedDir }
 
 // Main is the TestMain of a suite that runs commands. It changes to the repository's root, because that is where a reader of the
 // manual would run the commands. The tests' paths are therefore relative to the root.

@@ -58,8 +58,8 @@ func (q *Questions) EncodeAnswer(a Answer) []byte {
 	return append(text, '}')
 }
 
-// CellIndex returns the index of an answer's cell in Table.Counts.
-func (q *Questions) CellIndex(a Answer) (cell int) {
+// TableCellIndex returns the index of an answer's cell in Table.Counts.
+func (q *Questions) TableCellIndex(a Answer) (cell int) {
 	for _, name := range q.Names() {
 		cell = cell*len(q.RangeBoundsOf(name)) + a[name]
 	}

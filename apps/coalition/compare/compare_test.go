@@ -53,7 +53,7 @@ func loadVectors(t testing.TB) (v vectors, _ *Table) {
 func TestVectors(t *testing.T) {
 	v, table := loadVectors(t)
 	for _, g := range v.Groups {
-		d := table.Distribution(g.Group)
+		d := table.HistogramForGroup(g.Group)
 		g.Distribution.rows = d.rows
 		if !reflect.DeepEqual(d, g.Distribution) {
 			t.Errorf("%v: got %+v, want %+v", g.Group, d, g.Distribution)
@@ -82,8 +82,8 @@ func TestVectors(t *testing.T) {
 	// An answer holds the index of a range for each question. It survives a round trip, and selects one cell of the table.
 	answer := Answer{"age": 2, "income": 1, RankedQuestionName: 4}
 	const wantCell = (2*3+1)*5 + 4 // income has 3 ranges, and value has 5
-	if got, err := table.ParseAnswer(table.EncodeAnswer(answer)); !reflect.DeepEqual(got, answer) || table.CellIndex(got) != wantCell {
-		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.CellIndex(got), err, answer, wantCell)
+	if got, err := table.ParseAnswer(table.EncodeAnswer(answer)); !reflect.DeepEqual(got, answer) || table.TableCellIndex(got) != wantCell {
+		t.Errorf("round trip: got %v in cell %d, %v, want %v in cell %d", got, table.TableCellIndex(got), err, answer, wantCell)
 	}
 
 	// An answer is bound to its questions: moving one boundary of a range makes it invalid.
@@ -241,7 +241,7 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 		}
 
 		// Of every 25 members, 8 are below range 2 and 10 are in it. The true ranks in that range are therefore 32% to 72%.
-		if r := table.Distribution(nil).PercentileRank(2); r == nil || r.Low > 32 || r.High < 72 {
+		if r := table.HistogramForGroup(nil).PercentileRank(2); r == nil || r.Low > 32 || r.High < 72 {
 			misses++
 		}
 	}
@@ -259,8 +259,8 @@ func FuzzQuestions(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if a, err := q.ParseAnswer(answer); err == nil && (q.CellIndex(a) < 0 || q.CellIndex(a) >= q.NumCells()) {
-			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.CellIndex(a), q.NumCells())
+		if a, err := q.ParseAnswer(answer); err == nil && (q.TableCellIndex(a) < 0 || q.TableCellIndex(a) >= q.TableCellCount()) {
+			t.Fatalf("the answer %v is in cell %d, want one of the %d cells", a, q.TableCellIndex(a), q.TableCellCount())
 		}
 	})
 }

@@ -130,10 +130,10 @@ func (q *Questions) check() error {
 		}
 	}
 
-	if q.NumCells() > MaxCells {
+	if q.TableCellCount() > MaxCells {
 		return invalid("the comparison table would have %d cells: expected at most %d, "+
 			"so give the questions fewer ranges",
-			q.NumCells(), MaxCells)
+			q.TableCellCount(), MaxCells)
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func (q *Questions) checkTexts() error {
 			if n := utf8.RuneCountInString(texts[name]); n == 0 || n > maxTextLength {
 				return invalid("texts.%s.%s has %d characters: expected 1 to %d", language, name, n, maxTextLength)
 			}
-			if err := names.CheckText(texts[name]); err != nil {
+			if err := names.CheckVisibleText(texts[name]); err != nil {
 				return invalid("texts.%s.%s: %v", language, name, err)
 			}
 		}
@@ -177,7 +177,7 @@ func (q *Questions) RangeBoundsOf(question string) RangeBounds {
 	return q.By[question]
 }
 
-func (q *Questions) NumCells() int {
+func (q *Questions) TableCellCount() int {
 	n := len(q.Edges)
 	for _, e := range q.By {
 		n *= len(e)
@@ -185,8 +185,8 @@ func (q *Questions) NumCells() int {
 	return n
 }
 
-// Period is a calendar month, quarter or year, in UTC.
-type Period struct {
+// CalendarPeriod is a calendar month, quarter or year, in UTC.
+type CalendarPeriod struct {
 	Name       string // 2027-03, 2027-Q1 or 2027
 	Start, End time.Time
 }
@@ -194,13 +194,13 @@ type Period struct {
 var monthsOf = map[string]int{"month": 1, "quarter": 3, "year": 12}
 
 // PeriodAt returns the period that contains t.
-func (q *Questions) PeriodAt(t time.Time) Period {
+func (q *Questions) PeriodAt(t time.Time) CalendarPeriod {
 	year, month, _ := t.UTC().Date()
 	months := monthsOf[q.Every]
 	index := (int(month) - 1) / months
 	start := time.Date(year, time.Month(index*months+1), 1, 0, 0, 0, 0, time.UTC)
 	name := map[int]string{1: start.Format("2006-01"), 3: fmt.Sprintf("%d-Q%d", year, index+1), 12: start.Format("2006")}[months]
-	return Period{name, start, start.AddDate(0, months, 0)}
+	return CalendarPeriod{name, start, start.AddDate(0, months, 0)}
 }
 
 // URL returns the address of a path on an accredited domain.

@@ -27,7 +27,7 @@ type Table struct {
 	*Questions
 	Period string
 	Iat    int64   // seconds since 1970
-	Counts []int64 // noisy counts, indexed by Questions.CellIndex; can be negative
+	Counts []int64 // noisy counts, indexed by Questions.TableCellIndex; can be negative
 }
 
 type tableClaims struct {
@@ -117,7 +117,7 @@ func (q *Questions) VerifyTable(signedTable string, coalition registry.ID, recor
 		return nil, invalid("the comparison table is from another coalition, or for other questions")
 	case !t.flatten(c.Counts, q.Names()):
 		return nil, invalid("the comparison table's field 'counts' is invalid: expected a whole number for each of the %d cells",
-			q.NumCells())
+			q.TableCellCount())
 	}
 
 	for _, k := range record.Keys {

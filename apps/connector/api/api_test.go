@@ -81,7 +81,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 func (s *fixture) accreditForPhones() {
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
 	s.shop.PublishChanges()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.shop.PublishAccreditation(registry.OrgActive, 1)
 }
 
 func TestBadRequestsAreRejected(t *testing.T) {
@@ -229,7 +229,7 @@ func TestTruncatedResponseIsReportedAsError(t *testing.T) {
 
 		for _, format := range []string{"ndjson", "csv"} {
 			a := s.get(h.apiPath + "/records/purchase?format=" + format)
-			_, last, _ := strings.Cut(a.body, "\n"+api.ErrorLinePrefix)
+			_, last, _ := strings.Cut(a.body, "\n"+api.StreamErrorLinePrefix)
 			if a.readErr == nil || !strings.Contains(last, temporaryError("unreachable")) {
 				t.Errorf("%s: got %q and the read error %v, want an error line and an aborted response", format, a.body, a.readErr)
 			}

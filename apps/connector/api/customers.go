@@ -60,7 +60,7 @@ func (c *call) show(stored *customers.Customer) Customer {
 
 func (r entitlement) show() Permission {
 	p := Permission{ID: r.ID, State: r.State, Reason: r.Reason, Scopes: r.Scopes, Offer: r.Offer, Provider: r.Content.Aud,
-		Purpose: r.Content.Purpose, Granted: r.Granted, Expires: r.Expires(), Ended: r.Ended, DeleteBy: r.DataDeletionDeadline()}
+		Purpose: r.Content.Purpose, Granted: r.Granted, Expires: r.ExpiryTime(), Ended: r.Ended, DeleteBy: r.DataDeletionDeadline()}
 	for _, s := range r.scopes {
 		p.Actions = union(p.Actions, s.Actions...)
 		p.Classes = union(p.Classes, s.Class...)
@@ -147,7 +147,7 @@ func listEvents(c *call) error {
 		return err
 	}
 
-	events, err := c.Store.Events(c.ctx(), c.application.ID, after, limit)
+	events, err := c.Store.ListEvents(c.ctx(), c.application.ID, after, limit)
 	if err != nil {
 		return err
 	}

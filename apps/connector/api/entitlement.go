@@ -101,7 +101,7 @@ func (c *call) entitlements(customer *customers.Customer, what string, met need)
 	}
 
 	newest := found[0]
-	found = slices.DeleteFunc(found, func(r entitlement) bool { return r.State.Ended() })
+	found = slices.DeleteFunc(found, func(r entitlement) bool { return r.State.IsRevokedOrExpired() })
 	if len(found) == 0 {
 		return []entitlement{newest}, nil
 	}

@@ -51,9 +51,9 @@ type ProblemDetails struct {
 	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode; empty if Reason is vault.Internal
 }
 
-// ErrorLinePrefix starts the last line of a record stream that has failed. The rest of the line is a ProblemDetails in JSON,
+// StreamErrorLinePrefix starts the last line of a record stream that has failed. The rest of the line is a ProblemDetails in JSON,
 // followed by "}". No record starts this way.
-const ErrorLinePrefix = `{"error":`
+const StreamErrorLinePrefix = `{"error":`
 
 func (c *call) problem(err error) ProblemDetails {
 	p := ProblemDetails{Reason: grant.ReasonOf(err), Detail: err.Error()}

@@ -26,7 +26,7 @@ func TestProxyFaultsAreReportedAsTemporary(t *testing.T) {
 		t.Run(route, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
 				p := &proxyFixture{fixture: newFixtureIn(gatetest.NewWithHTTPS(t)), route: route}
-				p.vault.SetHandler(p.proxy.Handler(p.vault.Gate))
+				p.vault.SetHandler(p.proxy.WrapHandler(p.vault.Gate))
 				p.newCustomer()
 				requests := p.try(faultproxy.Rule{}) // without a fault
 				for at := range requests {
@@ -163,7 +163,7 @@ func TestExportCanBeResumedAfterProxyFault(t *testing.T) {
 		var proxy faultproxy.Proxy
 		forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(s.url)))
 		forward.Transport = s.Transport
-		s.url = s.StartServer(proxy.Handler(forward)).URL
+		s.url = s.StartServer(proxy.WrapHandler(forward)).URL
 
 		for _, fault := range faultproxy.Faults {
 			for at := range 2 { // request 0 lists the customers, and request 1 reads the records

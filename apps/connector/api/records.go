@@ -107,7 +107,7 @@ func getRecords(c *call) error {
 		_, _ = c.Write(nil)                // send the headers first, so that SkippedLinesTrailer goes in the trailer
 		c.w.Header().Set(SkippedLinesTrailer, strconv.Itoa(bad))
 	case c.begun:
-		fmt.Fprintf(c, "%s%s}\n", ErrorLinePrefix, c.problem(err).text())
+		fmt.Fprintf(c, "%s%s}\n", StreamErrorLinePrefix, c.problem(err).text())
 	default:
 		c.w.Header().Del("Trailer")
 	}

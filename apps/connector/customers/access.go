@@ -127,7 +127,7 @@ func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool,
 	}
 	return true, s.db.update(ctx, func(t *tx) {
 		// If the expiry is in the future, c.end uses the current time instead.
-		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.Expires()) })
+		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.ExpiryTime()) })
 	})
 }
 
@@ -148,7 +148,7 @@ func (s *Store) EndPermission(ctx context.Context, application string, passport 
 		switch p := c.Permission(permissionID); {
 		case p == nil:
 			c.t.RecordError(ErrNotFound)
-		case !p.State.Ended():
+		case !p.State.IsRevokedOrExpired():
 			c.end(p, Revoked, ReasonEndedByApplication, c.t.now)
 		}
 	})

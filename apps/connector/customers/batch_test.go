@@ -82,7 +82,7 @@ func TestBulkWritesAreSplitIntoShortTransactions(t *testing.T) {
 
 	check := func(work string, err error, wantEvents int) {
 		t.Helper()
-		events := len(rogue.Must(s.Events(ctx, "shop", "", 1000)))
+		events := len(rogue.Must(s.ListEvents(ctx, "shop", "", 1000)))
 		if err != nil || rows.longest > 300 || events != wantEvents {
 			t.Errorf("%s: got the error %v, %d statements in one update, and %d events; want at most 300 statements, and %d events",
 				work, err, rows.longest, events, wantEvents)
@@ -90,7 +90,7 @@ func TestBulkWritesAreSplitIntoShortTransactions(t *testing.T) {
 		rows.longest = 0
 	}
 
-	check("a page of news", s.FeedStore().ApplyFeedPage(ctx, did(0), page), 2*subscribers)
+	check("a page of news", s.FeedCursorStore().ApplyFeedPage(ctx, did(0), page), 2*subscribers)
 	reset := customers.Job{Kind: customers.ResetVault, Provider: did(0)}
 	check("a page of the check after a restore", s.JobQueue().RunJob(ctx, reset), 2*subscribers+100)
 
@@ -112,18 +112,18 @@ func TestInterruptedFeedPageDoesNotDuplicateEvents(t *testing.T) {
 		}
 		return nil
 	}
-	if err := s.FeedStore().ApplyFeedPage(ctx, did(0), page); err != crash {
+	if err := s.FeedCursorStore().ApplyFeedPage(ctx, did(0), page); err != crash {
 		t.Fatalf("got %v, want the crash", err)
 	}
-	if v, _, _ := s.FeedStore().Vault(ctx, did(0)); v.Cursor != "" {
+	if v, _, _ := s.FeedCursorStore().Vault(ctx, did(0)); v.Cursor != "" {
 		t.Errorf("the cursor has moved to %q before the page was stored", v.Cursor)
 	}
 
-	rogue.Must(0, s.FeedStore().ApplyFeedPage(ctx, did(0), page))
-	if got := len(rogue.Must(s.Events(ctx, "shop", "", 1000))) - subscribers; got != subscribers {
+	rogue.Must(0, s.FeedCursorStore().ApplyFeedPage(ctx, did(0), page))
+	if got := len(rogue.Must(s.ListEvents(ctx, "shop", "", 1000))) - subscribers; got != subscribers {
 		t.Errorf("got %d events of changes, want %d", got, subscribers)
 	}
-	if v, _, _ := s.FeedStore().Vault(ctx, did(0)); v != (customers.VaultState{Cursor: "a"}) {
+	if v, _, _ := s.FeedCursorStore().Vault(ctx, did(0)); v != (customers.VaultState{Cursor: "a"}) {
 		t.Errorf("the vault's row is %+v, want only the next cursor", v)
 	}
 }

@@ -91,8 +91,8 @@ const (
 	Expired   PermissionState = "expired"
 )
 
-// Ended reports whether the state is Revoked or Expired.
-func (s PermissionState) Ended() bool { return s == Revoked || s == Expired }
+// IsRevokedOrExpired reports whether the state is Revoked or Expired.
+func (s PermissionState) IsRevokedOrExpired() bool { return s == Revoked || s == Expired }
 
 // ReasonEndedByApplication is the Reason of a permission that was ended by its application.
 const ReasonEndedByApplication grant.Reason = "given-up"
@@ -134,15 +134,15 @@ type Permission struct {
 	Recheck time.Time `json:"recheck,omitzero"` // when a job next checks a suspended or overdue permission
 }
 
-// Expires returns the expiry time of the current grant.
-func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
+// ExpiryTime returns the expiry time of the current grant.
+func (p *Permission) ExpiryTime() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
 // DataDeletionDeadline returns the deadline for deleting the data that was read under a permission. The deadline is the end of
 // the permission or the passport, whichever came first, plus any promised retention period. If neither has ended, the result is
 // the zero time.
 func (p *Permission) DataDeletionDeadline() time.Time {
 	end := p.Closed
-	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {
+	if p.State.IsRevokedOrExpired() && (end.IsZero() || p.Ended.Before(end)) {
 		end = p.Ended
 	}
 	if end.IsZero() {

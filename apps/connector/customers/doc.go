@@ -5,6 +5,6 @@
 // Each change is committed in one transaction, together with its events, any follow-up [Job], and the cursor of the feed that
 // reported it. Several connectors may share the rows.
 //
-// A login calls [Store.AddCustomer], and the API reads through [Store.VaultAccess]. The "updates" package drives [FeedStore] and
-// [JobQueue], and the "webhooks" package drains the [Outbox]. Start reading at customer.go. The stored format is in rows.go.
+// A login calls [Store.AddCustomer], and the API reads through [Store.VaultAccess]. The "updates" package drives [FeedCursorStore] and
+// [JobQueue], and the "webhooks" package drains the [WebhookOutbox]. Start reading at customer.go. The stored format is in rows.go.
 package customers

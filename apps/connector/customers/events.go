@@ -48,7 +48,7 @@ type EventData struct {
 	DeleteBy   time.Time    `json:"deleteBy,omitzero"` // set if the permission or the passport has ended
 }
 
-// The errors of Store.Events.
+// The errors of Store.ListEvents.
 var (
 	ErrBadCursor     = errors.New("the query parameter 'after' is invalid: expected the id of an event")
 	ErrCursorExpired = errors.New("events after the given cursor have expired: list the customers, and continue without a cursor")
@@ -68,8 +68,8 @@ func (c *account) raise(kind EventType, p *Permission) {
 
 	e := Event{idPrefix + timeKey(time.UnixMicro(last)), kind, t.now, EventData{Customer: c.Passport}}
 	if p != nil {
-		e.Data = EventData{c.Passport, p.ID, p.Scopes, p.Offer, p.Expires(), p.Reason, p.DataDeletionDeadline()}
-		if p.State.Ended() {
+		e.Data = EventData{c.Passport, p.ID, p.Scopes, p.Offer, p.ExpiryTime(), p.Reason, p.DataDeletionDeadline()}
+		if p.State.IsRevokedOrExpired() {
 			e.Data.Expires = time.Time{}
 		}
 	}
@@ -92,9 +92,9 @@ func (t *tx) dropEvent(application string, passport registry.ID, id string) {
 	t.Delete(aboutKey(application, passport) + id)
 }
 
-// Events returns an application's events, oldest first, up to the limit. The afterEventID argument is an event ID, or "" to start at
+// ListEvents returns an application's events, oldest first, up to the limit. The afterEventID argument is an event ID, or "" to start at
 // the oldest stored event.
-func (s *Store) Events(ctx context.Context, application, afterEventID string, limit int) (listed []Event, _ error) {
+func (s *Store) ListEvents(ctx context.Context, application, afterEventID string, limit int) (listed []Event, _ error) {
 	if afterEventID != "" && !idPattern.MatchString(afterEventID) {
 		return nil, ErrBadCursor
 	}
@@ -114,15 +114,17 @@ func (s *Store) Events(ctx context.Context, application, afterEventID string, li
 	return listed, nil
 }
 
-// Outbox holds the events that have not yet been delivered to one application's webhook.
-type Outbox struct {
+// WebhookOutbox holds the events that have not yet been delivered to one application's webhook.
+type WebhookOutbox struct {
 	db          *db
 	application string
 }
 
-func (s *Store) Outbox(application string) Outbox { return Outbox{s.db, application} }
+func (s *Store) WebhookOutbox(application string) WebhookOutbox {
+	return WebhookOutbox{s.db, application}
+}
 
-// PendingEvent is an undelivered event in an Outbox.
+// PendingEvent is an undelivered event in an WebhookOutbox.
 type PendingEvent struct {
 	ID       string
 	Customer registry.ID
@@ -136,7 +138,7 @@ func (p PendingEvent) Time() time.Time {
 }
 
 // PendingEventsAfter returns a page of the pending events after eventID, oldest first. An empty page means that there are no more.
-func (o Outbox) PendingEventsAfter(ctx context.Context, eventID string) (pendingEvents []PendingEvent, _ error) {
+func (o WebhookOutbox) PendingEventsAfter(ctx context.Context, eventID string) (pendingEvents []PendingEvent, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		pending := scan[registry.ID](t, outbox+o.application+"/", eventID, page)
 		if len(pending) == 0 {
@@ -171,7 +173,7 @@ func typeOf(value []byte) EventType {
 }
 
 // Event returns a pending event. The error is ErrNotFound if the event was delivered, or its customer was removed.
-func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
+func (o WebhookOutbox) Event(ctx context.Context, id string) (e Event, _ error) {
 	err := o.db.view(ctx, func(t *tx) {
 		if key := o.application + "/" + id; !t.has(outbox+key) || !t.Get(events+key, &e) {
 			t.RecordError(ErrNotFound)
@@ -181,6 +183,6 @@ func (o Outbox) Event(ctx context.Context, id string) (e Event, _ error) {
 }
 
 // MarkDelivered removes an event from the outbox.
-func (o Outbox) MarkDelivered(ctx context.Context, eventID string) error {
+func (o WebhookOutbox) MarkDelivered(ctx context.Context, eventID string) error {
 	return o.db.update(ctx, func(t *tx) { t.Delete(outbox + o.application + "/" + eventID) })
 }

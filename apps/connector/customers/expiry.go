@@ -42,16 +42,16 @@ func (c *account) applyStatus(p *Permission, status company.Status) {
 		c.end(p, Revoked, "", c.t.now)
 		return
 	case status.State == company.Ended && (status.Reason == grant.EpochChanged || status.Reason == grant.GranteeInactive):
-		c.end(p, Revoked, status.Reason, p.Expires())
+		c.end(p, Revoked, status.Reason, p.ExpiryTime())
 		return
 	case status.State == company.Ended:
-		c.end(p, Expired, "", p.Expires())
+		c.end(p, Expired, "", p.ExpiryTime())
 		return
 	case status.State == company.Active:
 		c.applyWorkingGrant(p, status.Grant)
 	}
 
-	overdue := c.t.now.Sub(p.Expires())
+	overdue := c.t.now.Sub(p.ExpiryTime())
 	p.Overdue = overdue >= 0
 	if p.Overdue && overdue < proofLag {
 		c.recheckWithin(p, 30*time.Second)

@@ -10,16 +10,16 @@ import (
 
 // This file inspects a restored store while no connector is running on it. It writes nothing.
 
-// OutboundTargets lists the servers that a connector would call if it were started on a store.
-type OutboundTargets struct {
+// ServersToContact lists the servers that a connector would call if it were started on a store.
+type ServersToContact struct {
 	Webhooks map[string]int // for each application that had a webhook, the number of pending events
 	Vaults   []registry.ID  // the providers whose grant feeds would be read
 	GiveUps  int            // number of given-up grants that would be ended at those vaults
 }
 
-// ListOutboundTargets returns the servers that a connector would call if it were started on the given store.
-func ListOutboundTargets(ctx context.Context, rows storage.Rows) (OutboundTargets, error) {
-	c := OutboundTargets{Webhooks: map[string]int{}}
+// ListServersToContact returns the servers that a connector would call if it were started on the given store.
+func ListServersToContact(ctx context.Context, rows storage.Rows) (ServersToContact, error) {
+	c := ServersToContact{Webhooks: map[string]int{}}
 	err := inspect(ctx, rows, func(t *tx) {
 		for application, hasWebhook := range t.webhooks() {
 			if hasWebhook {

@@ -111,7 +111,7 @@ func (t *tx) editGrant(ref GrantRef, fn func(*account, *Permission)) {
 func (p *person) live(yield func(*account, *Permission) bool) {
 	for _, c := range p.accounts {
 		for i := range c.Permissions {
-			if !c.Permissions[i].State.Ended() && !yield(c, &c.Permissions[i]) {
+			if !c.Permissions[i].State.IsRevokedOrExpired() && !yield(c, &c.Permissions[i]) {
 				return
 			}
 		}
@@ -160,14 +160,14 @@ func (p *person) timer() (next time.Time) {
 // due returns the next time at which applyDeadlines has work to do for p, or zero.
 func (c *account) due(p *Permission) time.Time {
 	switch {
-	case p.State.Ended():
+	case p.State.IsRevokedOrExpired():
 		return p.DataDeletionDeadline().Add(c.t.options.Retention)
 	case p.Overdue:
 		return time.Time{}
 	case p.Warned:
-		return p.Expires()
+		return p.ExpiryTime()
 	}
-	return p.Expires().Add(-min(expiryWarning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
+	return p.ExpiryTime().Add(-min(expiryWarning, time.Duration(p.Content.Exp-p.Content.Iat)/2*time.Second))
 }
 
 // applyDeadlines applies time-based changes to the customer's permissions. It warns about upcoming expiries, schedules a check of
@@ -175,8 +175,8 @@ func (c *account) due(p *Permission) time.Time {
 func (c *account) applyDeadlines() {
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
-		case p.State.Ended() || p.Overdue || c.due(p).After(c.t.now):
-		case p.Expires().After(c.t.now):
+		case p.State.IsRevokedOrExpired() || p.Overdue || c.due(p).After(c.t.now):
+		case p.ExpiryTime().After(c.t.now):
 			p.Warned = true
 			c.raise(EventExpiring, p)
 		default:
@@ -184,7 +184,7 @@ func (c *account) applyDeadlines() {
 			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now))
 		}
 	}
-	old := func(p Permission) bool { return p.State.Ended() && !c.due(&p).After(c.t.now) }
+	old := func(p Permission) bool { return p.State.IsRevokedOrExpired() && !c.due(&p).After(c.t.now) }
 	c.Permissions = slices.DeleteFunc(c.Permissions, old)
 }
 
@@ -230,7 +230,7 @@ func (c *account) makeRoom() {
 	if len(c.Permissions) < maxPermissions {
 		return
 	}
-	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() }); i >= 0 {
+	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.IsRevokedOrExpired() }); i >= 0 {
 		c.Permissions = slices.Delete(c.Permissions, i, i+1)
 	} else {
 		c.t.RecordError(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, which is the limit: "+
@@ -253,7 +253,7 @@ func (c *account) storeSuccessor(g *grant.Grant) bool {
 // current grant. If g is already the current grant and p is suspended, p resumes. However, p stays suspended if the registry has
 // proved the passport inactive.
 func (c *account) applyWorkingGrant(p *Permission, g *grant.Grant) {
-	if p.Grant == g.Name && !p.State.Ended() && p.lacksText() {
+	if p.Grant == g.Name && !p.State.IsRevokedOrExpired() && p.lacksText() {
 		p.keepText(g)
 	}
 
@@ -316,7 +316,7 @@ func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {
 		switch p := &c.Permissions[i]; {
-		case p.State.Ended():
+		case p.State.IsRevokedOrExpired():
 		case holder.Ended && p.Closed.IsZero():
 			p.State = Suspended
 			p.Reason = grant.PassportInactive

@@ -65,10 +65,10 @@ func (h *fixture) login(application, scope string, g *grant.Grant) (string, erro
 
 // applyFeedPage applies n as the next page in the grant feed of g's vault.
 func (h *fixture) applyFeedPage(g *grant.Grant, n customers.FeedPage) {
-	v, _, _ := h.FeedStore().Vault(h.Context(), g.Aud)
+	v, _, _ := h.FeedCursorStore().Vault(h.Context(), g.Aud)
 	n.After = v.Cursor
 	n.Next = v.Cursor + "+"
-	rogue.Must(0, h.FeedStore().ApplyFeedPage(h.Context(), g.Aud, n))
+	rogue.Must(0, h.FeedCursorStore().ApplyFeedPage(h.Context(), g.Aud, n))
 }
 
 func (h *fixture) revoke(g *grant.Grant) {
@@ -84,7 +84,7 @@ func (h *fixture) change(g *grant.Grant) {
 func (h *fixture) expectEvents(application, want string) {
 	h.Helper()
 	var got []string
-	for _, e := range rogue.Must(h.Events(h.Context(), application, "", 99)) {
+	for _, e := range rogue.Must(h.ListEvents(h.Context(), application, "", 99)) {
 		got = append(got, strings.TrimPrefix(string(e.Type), "permission."))
 	}
 	if strings.Join(got, " ") != want {

@@ -35,7 +35,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 			}))
 		}
 
-		raised := rogue.Must(s.Events(ctx, "shop", "", all))
+		raised := rogue.Must(s.ListEvents(ctx, "shop", "", all))
 		time.Sleep(DefaultEventRetention)
 
 		// Each step marks one event as delivered, and runs PruneEvents. The field "delivered" is that event's index, and
@@ -47,7 +47,7 @@ func TestPruneIsBoundedAndResumesAfterRestart(t *testing.T) {
 		}
 
 		for run, step := range steps {
-			rogue.Must(0, s.Outbox("shop").MarkDelivered(ctx, raised[step.delivered].ID))
+			rogue.Must(0, s.WebhookOutbox("shop").MarkDelivered(ctx, raised[step.delivered].ID))
 			rogue.Must(0, start().PruneEvents(ctx))
 			if got := len(raised) - rogue.Must(VerifyAndCountRows(ctx, rows)).Events; got != step.removed {
 				t.Errorf("after run %d, %d events are removed, want %d", run+1, got, step.removed)

@@ -16,15 +16,15 @@ import (
 // gateCacheTime is how long a gate may keep using a cached record after the record has changed.
 const gateCacheTime = resolver.DefaultRefresh + 30*time.Second
 
-// FeedStore stores the connector's cursors in the vaults' grant feeds and the registries' event streams, and applies their entries.
-type FeedStore struct{ db *db }
+// FeedCursorStore stores the connector's cursors in the vaults' grant feeds and the registries' event streams, and applies their entries.
+type FeedCursorStore struct{ db *db }
 
-func (s *Store) FeedStore() FeedStore { return FeedStore{s.db} }
+func (s *Store) FeedCursorStore() FeedCursorStore { return FeedCursorStore{s.db} }
 
 // VaultState is the connector's stored state for one provider's vault.
 type VaultState struct {
 	Cursor              string `json:"cursor,omitzero"`   // the position in the gate's grant feed
-	AccreditationDigest string `json:"standing,omitzero"` // see FeedStore.SetAccreditationDigest
+	AccreditationDigest string `json:"standing,omitzero"` // see FeedCursorStore.SetAccreditationDigest
 
 	// Applying and Applied are set while the page after Cursor is only partly applied. Applying identifies that page, and Applied
 	// counts its finished steps.
@@ -40,12 +40,12 @@ func (t *tx) addVault(provider registry.ID) {
 }
 
 // AddVault stores an accredited provider, so that the connector starts reading its grant feed.
-func (s FeedStore) AddVault(ctx context.Context, provider registry.ID) error {
+func (s FeedCursorStore) AddVault(ctx context.Context, provider registry.ID) error {
 	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
 }
 
-// ProviderIDs returns the providers whose grant feeds the connector reads.
-func (s FeedStore) ProviderIDs(ctx context.Context) (providers []registry.ID, _ error) {
+// FollowedProviderIDs returns the providers whose grant feeds the connector reads.
+func (s FeedCursorStore) FollowedProviderIDs(ctx context.Context) (providers []registry.ID, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[VaultState](t, vaults, "", all) {
 			providers = append(providers, registry.ID(r.Key))
@@ -55,7 +55,7 @@ func (s FeedStore) ProviderIDs(ctx context.Context) (providers []registry.ID, _ 
 }
 
 // Vault returns a provider's stored state, or ErrNotFound. It also reports whether any live permission is at that provider.
-func (s FeedStore) Vault(ctx context.Context, provider registry.ID) (v VaultState, hasLivePermissions bool, _ error) {
+func (s FeedCursorStore) Vault(ctx context.Context, provider registry.ID) (v VaultState, hasLivePermissions bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) {
 		if !t.Get(vaults+string(provider), &v) {
 			t.RecordError(ErrNotFound)
@@ -67,7 +67,7 @@ func (s FeedStore) Vault(ctx context.Context, provider registry.ID) (v VaultStat
 
 // SetAccreditationDigest stores a digest of the provider's and the company's accreditations. The digest covers only the parts
 // that grants depend on. If it has changed, SetAccreditationDigest schedules a check of all grants at the vault.
-func (s FeedStore) SetAccreditationDigest(ctx context.Context, provider registry.ID, digest string) error {
+func (s FeedCursorStore) SetAccreditationDigest(ctx context.Context, provider registry.ID, digest string) error {
 	if v, _, err := s.Vault(ctx, provider); err != nil || v.AccreditationDigest == digest {
 		return err
 	}
@@ -99,7 +99,7 @@ var ErrPageAlreadyApplied = errors.New("another connector instance has already s
 //
 // It uses one transaction per batch of steps, and advances the cursor in the last one. After a crash, this or another connector
 // resumes the same page where it stopped. If the page has gained entries meanwhile, EventChanged may be raised again.
-func (s FeedStore) ApplyFeedPage(ctx context.Context, provider registry.ID, feedPage FeedPage) error {
+func (s FeedCursorStore) ApplyFeedPage(ctx context.Context, provider registry.ID, feedPage FeedPage) error {
 	steps := feedPage.steps(provider)
 	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
 	id := fmt.Sprintf("%s %d %d", feedPage.Next, len(feedPage.Receipts), len(steps))
@@ -200,7 +200,7 @@ func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 }
 
 // EventStreamCursors returns the event stream cursor for each country that has hosted a customer's passport.
-func (s FeedStore) EventStreamCursors(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
+func (s FeedCursorStore) EventStreamCursors(ctx context.Context) (map[registry.Country]wire.Cursor, error) {
 	cursors := map[registry.Country]wire.Cursor{}
 	err := s.db.view(ctx, func(t *tx) {
 		for _, r := range scan[wire.Cursor](t, eventStreams, "", all) {
@@ -212,7 +212,7 @@ func (s FeedStore) EventStreamCursors(ctx context.Context) (map[registry.Country
 
 // FollowEventStream makes the connector follow a country's event stream from the given cursor, unless it already follows that
 // stream.
-func (s FeedStore) FollowEventStream(ctx context.Context, country registry.Country, cursor wire.Cursor) error {
+func (s FeedCursorStore) FollowEventStream(ctx context.Context, country registry.Country, cursor wire.Cursor) error {
 	return s.db.update(ctx, func(t *tx) {
 		if !t.has(eventStreams + string(country)) {
 			t.Put(eventStreams+string(country), cursor)
@@ -221,10 +221,10 @@ func (s FeedStore) FollowEventStream(ctx context.Context, country registry.Count
 	})
 }
 
-// UnfollowEventStream deletes a country's cursor after a restored registry has rejected it. It then schedules a scan of all
+// DropCursorAndScheduleScan deletes a country's cursor after a restored registry has rejected it. It then schedules a scan of all
 // customers, which makes the connector follow the stream again. The scan shares a lane with the checks that it schedules, so it
 // cannot add checks faster than the registry answers them.
-func (s FeedStore) UnfollowEventStream(ctx context.Context, country registry.Country) error {
+func (s FeedCursorStore) DropCursorAndScheduleScan(ctx context.Context, country registry.Country) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Delete(eventStreams + string(country))
 		t.schedule(Job{Kind: CheckCountry, Lane: string(country), Due: t.now}.in(scanLanes))
@@ -232,14 +232,14 @@ func (s FeedStore) UnfollowEventStream(ctx context.Context, country registry.Cou
 }
 
 // IsAboutCustomer reports whether a registry event is about a customer's passport.
-func (s FeedStore) IsAboutCustomer(ctx context.Context, e wire.Event) (isCustomer bool, _ error) {
+func (s FeedCursorStore) IsAboutCustomer(ctx context.Context, e wire.Event) (isCustomer bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) { isCustomer = t.has(subjects + e.Subject.String()) })
 	return isCustomer, err
 }
 
 // ApplyRegistryEvent stores the cursor of a registry event. If the event is about a customer, it also schedules two checks. The
 // sign-ins are checked immediately, and the grants are checked once the gates have seen the change.
-func (s FeedStore) ApplyRegistryEvent(ctx context.Context, country registry.Country, e wire.Event) error {
+func (s FeedCursorStore) ApplyRegistryEvent(ctx context.Context, country registry.Country, e wire.Event) error {
 	return s.db.update(ctx, func(t *tx) {
 		t.Put(eventStreams+string(country), e.Cursor)
 		var passport registry.ID

@@ -72,7 +72,7 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 	if got := rogue.Must(s.List(t.Context(), "shop-2", "", 9)); len(got) > 0 {
 		t.Errorf("List of another application: got %v, want none", got)
 	}
-	if got := rogue.Must(s.Events(t.Context(), "shop-2", "", 9)); len(got) > 0 {
+	if got := rogue.Must(s.ListEvents(t.Context(), "shop-2", "", 9)); len(got) > 0 {
 		t.Errorf("Events of another application: got %v, want none", got)
 	}
 	if err := s.RemoveCustomer(t.Context(), "shop-2", did(1)); !errors.Is(err, customers.ErrNotFound) {
@@ -83,7 +83,7 @@ func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 // A cursor is too old if an event after it has been pruned, because the reader would miss that event.
 func TestCursorExpiresWhenUnreadEventsArePruned(t *testing.T) {
 	s, now := newStore(t)
-	all := rogue.Must(s.Events(t.Context(), "shop", "", 9))
+	all := rogue.Must(s.ListEvents(t.Context(), "shop", "", 9))
 	*now = now.Add(customers.DefaultEventRetention - 90*time.Minute) // the first two events have expired
 	rogue.Must(0, s.PruneEvents(t.Context()))
 	for after, want := range map[string]error{
@@ -92,7 +92,7 @@ func TestCursorExpiresWhenUnreadEventsArePruned(t *testing.T) {
 		all[1].ID: nil,
 		"7":       customers.ErrBadCursor,
 	} {
-		got, err := s.Events(t.Context(), "shop", after, 9)
+		got, err := s.ListEvents(t.Context(), "shop", after, 9)
 		if err != want || err == nil && (len(got) != 1 || got[0].ID != all[2].ID) {
 			t.Errorf("Events after %q = %v, %v, want the error %v, and without one only the third event", after, got, err, want)
 		}
@@ -105,17 +105,17 @@ func TestFeedPageIsAppliedOnlyIfVaultMatches(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
-	rogue.Must(0, s.FeedStore().ApplyFeedPage(t.Context(), did(9), page))
-	if got := rogue.Must(s.Events(t.Context(), "shop", "", 9)); len(got) != 3 {
+	rogue.Must(0, s.FeedCursorStore().ApplyFeedPage(t.Context(), did(9), page))
+	if got := rogue.Must(s.ListEvents(t.Context(), "shop", "", 9)); len(got) != 3 {
 		t.Fatalf("another vault has raised %v, want no event", got[3:])
 	}
 
-	rogue.Must(0, s.FeedStore().ApplyFeedPage(t.Context(), did(0), page))
-	if err := s.FeedStore().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
+	rogue.Must(0, s.FeedCursorStore().ApplyFeedPage(t.Context(), did(0), page))
+	if err := s.FeedCursorStore().ApplyFeedPage(t.Context(), did(0), page); err != customers.ErrPageAlreadyApplied {
 		t.Errorf("applying the page again: got %v, want ErrPageAlreadyApplied", err)
 	}
 
-	got := rogue.Must(s.Events(t.Context(), "shop", "", 9))[3:]
+	got := rogue.Must(s.ListEvents(t.Context(), "shop", "", 9))[3:]
 	if len(got) != 2 || got[1].Type != customers.EventChanged {
 		t.Fatalf("got the new events %+v, want a revocation and a change", got)
 	}
@@ -137,8 +137,8 @@ func TestWebhookIsQueuedForApplicationOfAnotherConnector(t *testing.T) {
 
 	// The connector that applies the revocation does not have the application "club" in its settings.
 	revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: g.Name, Event: grant.EventRevoked}}
-	rogue.Must(0, older.FeedStore().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
-	if got := rogue.Must(newer.Outbox("club").PendingEventsAfter(t.Context(), "")); len(got) != 2 {
+	rogue.Must(0, older.FeedCursorStore().ApplyFeedPage(t.Context(), did(0), customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}))
+	if got := rogue.Must(newer.WebhookOutbox("club").PendingEventsAfter(t.Context(), "")); len(got) != 2 {
 		t.Errorf("%d webhooks wait, want granted and revoked", len(got))
 	}
 }
@@ -154,11 +154,11 @@ func TestDamagedEventDoesNotBlockOutboxListing(t *testing.T) {
 		rogue.Must(s.AddCustomer(ctx, customers.AddCustomerParams{Application: "shop", Passport: g.Iss, Grant: g}))
 	}
 
-	all := rogue.Must(s.Events(ctx, "shop", "", 9))
-	rogue.Must(0, s.Outbox("shop").MarkDelivered(ctx, all[0].ID))
+	all := rogue.Must(s.ListEvents(ctx, "shop", "", 9))
+	rogue.Must(0, s.WebhookOutbox("shop").MarkDelivered(ctx, all[0].ID))
 	rogue.Must(0, rows.Update(ctx, func(tx storage.Tx) error { return tx.Put("event/shop/"+all[1].ID, []byte(`{"id`)) }))
 
-	got, err := s.Outbox("shop").PendingEventsAfter(ctx, "")
+	got, err := s.WebhookOutbox("shop").PendingEventsAfter(ctx, "")
 	if err != nil || len(got) != 2 || got[0].Type != "" || got[1].Type != customers.EventGranted {
 		t.Errorf("got %v and the error %v, want an event without a type, and then one of the type granted", got, err)
 	}

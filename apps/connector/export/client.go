@@ -119,7 +119,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 		lines.Buffer(nil, company.MaxRecordFile)
 		for header := r.CSV; lines.Scan(); header = false {
 			line := lines.Bytes()
-			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLinePrefix)); failed {
+			if problem, failed := bytes.CutPrefix(line, []byte(api.StreamErrorLinePrefix)); failed {
 				got.refusal = new(api.ProblemDetails)
 				if json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
 					return r.gone(errors.New("the last line of the response is truncated"))

@@ -107,7 +107,7 @@ func Run(ctx context.Context, config Config) (Result, error) {
 // vaultOf returns the provider that serves the customer's records, or "" if no permission covers them.
 func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 	for _, p := range c.Permissions {
-		usable := !p.State.Ended() && slices.Contains(p.Classes, r.Shape.Class)
+		usable := !p.State.IsRevokedOrExpired() && slices.Contains(p.Classes, r.Shape.Class)
 		if usable && (provider == "" || p.State == customers.Active) {
 			provider = p.Provider
 		}

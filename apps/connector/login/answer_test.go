@@ -106,7 +106,7 @@ func TestLoginCompletesOnceAndOnlyInOriginalBrowser(t *testing.T) {
 func (s *fixture) expectLoginsRefused(status registry.OrgStatus, epoch uint64, refusal string) {
 	b := s.browser()
 	underWay := b.begin("openid")
-	s.shop.Accredit(status, epoch)
+	s.shop.PublishAccreditation(status, epoch)
 	query := s.callbackQuery(b.send(approvalURL(s.alice, underWay, nil), nil))
 	if query.Has("code") || !strings.Contains(query.Get("error_description"), refusal) {
 		s.Errorf("login in progress: the application got %v, want no code and the error %q", query, refusal)

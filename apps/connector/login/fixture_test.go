@@ -93,7 +93,7 @@ func newFixtureWithoutKeys(t *testing.T) *fixture {
 	}
 
 	s.shop.PublishChanges()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.shop.PublishAccreditation(registry.OrgActive, 1)
 
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })

@@ -91,7 +91,7 @@ func TestErrorPageDoesNotNameSuspendedCompany(t *testing.T) {
 	const expired = issuer + "/answer?state=x"
 	s.expectResponse(s.browser().send(expired, nil), 400, "<bdi>Shop</bdi>")
 
-	s.shop.Accredit(registry.OrgSuspended, 1)
+	s.shop.PublishAccreditation(registry.OrgSuspended, 1)
 	s.ExpireCaches() // the cached record expires
 	page := s.browser().send(expired, nil)
 	if page.StatusCode != 400 || strings.Contains(page.body, "<bdi>") || linkTarget.MatchString(page.body) {

@@ -37,7 +37,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 		}
 
 		suspended := s.Vault(nil)
-		suspended.Accredit(registry.OrgSuspended, 1)
+		suspended.PublishAccreditation(registry.OrgSuspended, 1)
 
 		// A notice that names a passport, a company, a suspended provider or an unknown identifier gets a 202, but nothing is
 		// stored.
@@ -284,7 +284,7 @@ func TestRepeatedCrashesDoNotLoseEvents(t *testing.T) {
 			rows := &crashingRows{Rows: s.rows}
 			c := s.startOn(rows)
 			testkit.Eventually(t, "a crash, or the end", func() bool {
-				finished = len(rogue.Must(c.store.Events(s.Context(), "shop", "", 10))) >= 5 && !strings.Contains(s.dump(), "outbox/")
+				finished = len(rogue.Must(c.store.ListEvents(s.Context(), "shop", "", 10))) >= 5 && !strings.Contains(s.dump(), "outbox/")
 				return finished || rows.writes.Load() == 2
 			})
 			c.stop()

@@ -36,7 +36,7 @@ func (f *feeds) run(ctx context.Context) {
 
 	followed := map[registry.Country]bool{}
 	f.config.Store.WatchForWork(ctx, func() {
-		cursors, _ := f.config.Store.FeedStore().EventStreamCursors(ctx) // the job runner logs store errors
+		cursors, _ := f.config.Store.FeedCursorStore().EventStreamCursors(ctx) // the job runner logs store errors
 		for country := range cursors {
 			if !followed[country] {
 				followed[country] = true
@@ -51,7 +51,7 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		hour, cancel := context.WithTimeout(ctx, time.Hour) // reconnect hourly, because the root zone may list other nodes
 		err := f.stream(hour, country)
 		if errors.Is(err, registry.Conflict) { // the registry was restored, so the cursor no longer points to the same events
-			err = f.config.Store.FeedStore().UnfollowEventStream(ctx, country)
+			err = f.config.Store.FeedCursorStore().DropCursorAndScheduleScan(ctx, country)
 		}
 
 		pause = min(2*pause+time.Second, f.config.Poll)
@@ -71,7 +71,7 @@ func (f *feeds) fail(country registry.Country, err error) {
 }
 
 func (f *feeds) stream(ctx context.Context, country registry.Country) error {
-	sources := f.config.Store.FeedStore()
+	sources := f.config.Store.FeedCursorStore()
 	cursors, err := sources.EventStreamCursors(ctx)
 	after, ok := cursors[country]
 	if !ok {
@@ -105,7 +105,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 // checkPassport ends each sign-in whose key has been removed from the customer's passport. It also ensures that the connector
 // follows the event stream of the passport's country.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
-	passport, err := c.Store.JobQueue().PassportOf(ctx, j)
+	passport, err := c.Store.JobQueue().PassportToCheck(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
 		return nil
 	}
@@ -114,7 +114,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	}
 
 	for {
-		followed, err := c.Store.FeedStore().EventStreamCursors(ctx)
+		followed, err := c.Store.FeedCursorStore().EventStreamCursors(ctx)
 		if err != nil {
 			return err
 		}
@@ -143,7 +143,7 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		}
 		// Another job may have started following the event stream first, from a cursor that is later than this proof. The stream
 		// would then miss the changes between the proof and that cursor, so the loop fetches the record again.
-		if err := c.Store.FeedStore().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
+		if err := c.Store.FeedCursorStore().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}
 	}

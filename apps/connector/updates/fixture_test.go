@@ -317,7 +317,7 @@ func (s *fixture) expectEvents(h *holder, types ...string) (last customers.Event
 		return nil
 	})
 
-	if got := about(rogue.Must(s.store.Events(s.Context(), "shop", "", 1000))); len(got) > len(types) {
+	if got := about(rogue.Must(s.store.ListEvents(s.Context(), "shop", "", 1000))); len(got) > len(types) {
 		s.Fatalf("events %v, want %v", got, types)
 	}
 	return last

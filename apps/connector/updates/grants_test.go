@@ -296,7 +296,7 @@ func TestGrantsAreRevokedOrSuspendedWhenAccreditationChanges(t *testing.T) {
 				}
 
 				// The connector checks the grants 90 seconds after it has seen the change.
-				s.shop.Accredit(c.status, c.epoch)
+				s.shop.PublishAccreditation(c.status, c.epoch)
 				testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
 				s.AdvanceClock(91 * time.Second)
 				got := s.expectEvents(h, "granted", c.event)
@@ -388,7 +388,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		s := newStoppedFixture(t)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))
 		s.shop.PublishChanges()
-		s.shop.Accredit(registry.OrgActive, 1)
+		s.shop.PublishAccreditation(registry.OrgActive, 1)
 		s.start()
 
 		h := s.newHolder(s.vault)

@@ -85,7 +85,7 @@ func TestSuccessorRevocationIsReportedWithoutOldVault(t *testing.T) {
 		"broken connection":       func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(hangUp)) },
 		"proxy without a gate":    func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(badGateway)) },
 		"another provider's gate": func(s *fixture) { s.vault.SetHandler(s.Vault(nil).Gate) },
-		"inactive provider":       func(s *fixture) { s.vault.Accredit(registry.OrgSuspended, 1) },
+		"inactive provider":       func(s *fixture) { s.vault.PublishAccreditation(registry.OrgSuspended, 1) },
 	}
 
 	for name, end := range endings {

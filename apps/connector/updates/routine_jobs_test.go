@@ -158,7 +158,7 @@ func TestGrantChecksAreThrottledAfterScopeChange(t *testing.T) {
 		var tokens requestLog
 		for _, v := range vaults {
 			onToken(v, tokens.add)
-			rogue.Must(0, s.store.FeedStore().SetAccreditationDigest(s.Context(), v.ID, "another scope"))
+			rogue.Must(0, s.store.FeedCursorStore().SetAccreditationDigest(s.Context(), v.ID, "another scope"))
 		}
 		s.restartAfter(91*time.Second, counter)
 		s.awaitJobs()

@@ -150,7 +150,7 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 	reader := rogue.Must(updates.New(updates.Config{Store: store, Company: shop, Resolver: r, Trust: trust}))
 	running.Go(func() { reader.Run(ctx) })
 	testkit.Eventually(t, "the first check is done", func() bool {
-		return len(rogue.Must(store.FeedStore().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.JobQueue().LanesWithDueJobs(ctx))) == 0
+		return len(rogue.Must(store.FeedCursorStore().EventStreamCursors(ctx))) == 1 && len(rogue.Must(store.JobQueue().LanesWithDueJobs(ctx))) == 0
 	})
 
 	// Remove the phone's key.
@@ -167,7 +167,7 @@ func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 	rogue.Must(nodes.Submit(ctx, update.Bytes()))
 	var events []customers.Event
 	testkit.Eventually(t, "an event", func() bool {
-		events = rogue.Must(store.Events(ctx, "shop", "", 9))
+		events = rogue.Must(store.ListEvents(ctx, "shop", "", 9))
 		return len(events) > 0
 	})
 

@@ -24,7 +24,7 @@ const retries = 5
 // vaults runs one grant feed reader for each stored provider.
 type vaults struct {
 	config  Config
-	sources customers.FeedStore
+	sources customers.FeedCursorStore
 	counts  *counts
 	// readers maps a provider ID to the channel that signals a pending fetch.
 	readers sync.Map
@@ -33,7 +33,7 @@ type vaults struct {
 }
 
 func newVaults(c Config, n *counts) *vaults {
-	return &vaults{config: c, sources: c.Store.FeedStore(), counts: n, empty: limit.NewTokenBuckets[registry.ID](2, 10)}
+	return &vaults{config: c, sources: c.Store.FeedCursorStore(), counts: n, empty: limit.NewTokenBuckets[registry.ID](2, 10)}
 }
 
 // wake makes a provider's reader fetch once more. It reports whether there is such a reader.
@@ -53,7 +53,7 @@ func (v *vaults) run(ctx context.Context) {
 	defer all.Wait()
 	defer v.readers.Clear()
 	v.config.Store.WatchForWork(ctx, func() {
-		providers, _ := v.sources.ProviderIDs(ctx) // the job runner logs store errors
+		providers, _ := v.sources.FollowedProviderIDs(ctx) // the job runner logs store errors
 		for _, provider := range providers {
 			if _, ok := v.readers.Load(provider); !ok {
 				wanted := make(chan struct{}, 1)
@@ -68,7 +68,7 @@ func (v *vaults) run(ctx context.Context) {
 // providers and the company.
 func (v *vaults) poll(ctx context.Context) {
 	for timeutil.Sleep(ctx, v.config.Poll) {
-		providers, _ := v.sources.ProviderIDs(ctx)
+		providers, _ := v.sources.FollowedProviderIDs(ctx)
 		for _, provider := range providers {
 			v.wake(provider)
 		}

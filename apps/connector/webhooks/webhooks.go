@@ -57,7 +57,7 @@ type Sender struct {
 type endpoint struct {
 	application, url string
 	signers          []*standardwebhooks.Webhook
-	outbox           customers.Outbox
+	outbox           customers.WebhookOutbox
 	client           *http.Client
 	log              *slog.Logger
 	lastError        atomic.Value // the last error's message, as a string
@@ -101,7 +101,7 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 		}
 
 		s.endpoints = append(s.endpoints, &endpoint{application: a.ID, url: a.WebhookURL, signers: signers,
-			outbox: store.Outbox(a.ID), client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
+			outbox: store.WebhookOutbox(a.ID), client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
 	}
 	return s, nil
 }

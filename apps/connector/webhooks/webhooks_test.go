@@ -242,7 +242,7 @@ func TestRevocationIsDeliveredWithPriority(t *testing.T) {
 
 			revoked := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: grant.Name(fmt.Sprint(n)), Event: grant.EventRevoked}}
 			page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{revoked}}
-			rogue.Must(0, s.store.FeedStore().ApplyFeedPage(s.Context(), passport(-1), page))
+			rogue.Must(0, s.store.FeedCursorStore().ApplyFeedPage(s.Context(), passport(-1), page))
 
 			var got []customers.EventType
 			for _, e := range s.deliveredAfter(3 * time.Second) {

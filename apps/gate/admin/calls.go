@@ -90,12 +90,12 @@ type EraseResponse struct {
 	Passport registry.ID `json:"passport"`
 	Known    bool        `json:"known"` // the store had this customer
 
-	// These fields mirror those of the result of gate.Customers.BeginErase.
+	// These fields mirror those of the result of gate.CustomerManager.BeginErase.
 	Searching bool   `json:"searching,omitzero"`
 	Held      string `json:"held,omitzero"`
 	Undecided string `json:"undecided,omitzero"`
 
-	Remains   string   `json:"remains,omitzero"`   // the text of gate.ErrFilesMayRemain
+	Remains   string   `json:"remains,omitzero"`   // the text of gate.ErrFilesMayRemainUpstream
 	Confirmed []string `json:"confirmed,omitzero"` // the upstream folders whose deletion the operator confirmed
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // customerRoutes registers the handlers for customers and invitations.
-func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context, Request) (any, error))) {
+func customerRoutes(cs *gate.CustomerManager, reply func(string, func(context.Context, Request) (any, error))) {
 	reply(PathInvite, func(ctx context.Context, c Request) (any, error) {
 		request := gate.InvitationRequest{Secret: c.Secret, Folders: c.Folders}
 		c.Profile.ApplyTo(&request.Profile)
@@ -72,7 +72,7 @@ func invitationOf(result gate.InvitationResult) Invitation {
 
 // listCustomers writes a JSON array that contains the customer named by c.Passport. If c.Passport is empty, the array contains
 // everyone who had joined by c.Month. The array is streamed, not held in memory.
-func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writer) error {
+func listCustomers(ctx context.Context, cs *gate.CustomerManager, c Request, w io.Writer) error {
 	if c.Passport != "" {
 		one, err := cs.Get(ctx, c.Passport)
 		if errors.Is(err, vault.NotFound) {
@@ -89,25 +89,25 @@ func listCustomers(ctx context.Context, cs *gate.Customers, c Request, w io.Writ
 			if one.Since.Format("2006-01") > c.Month {
 				return nil
 			}
-			one.Months = []gate.Usage{MonthlyUsage(one, c.Month)}
+			one.Months = []gate.Usage{UsageInMonth(one, c.Month)}
 			one.Status = one.BillingStatusInMonth(c.Month)
 			return write(one)
 		})
 	})
 }
 
-// MonthlyUsage returns a customer's usage in a month, which is zero if none was recorded.
-func MonthlyUsage(c gate.Customer, month string) gate.Usage {
+// UsageInMonth returns a customer's usage in a month, which is zero if none was recorded.
+func UsageInMonth(c gate.Customer, month string) gate.Usage {
 	if i := slices.IndexFunc(c.Months, func(u gate.Usage) bool { return u.Month == month }); i >= 0 {
 		return c.Months[i]
 	}
 	return gate.Usage{Month: month}
 }
 
-func erase(ctx context.Context, cs *gate.Customers, c Request) (_ EraseResponse, err error) {
+func erase(ctx context.Context, cs *gate.CustomerManager, c Request) (_ EraseResponse, err error) {
 	var confirmed []string
 	if c.FilesDeleted {
-		if confirmed, err = cs.ConfirmFoldersDeleted(ctx, c.Passport); err != nil {
+		if confirmed, err = cs.ConfirmUpstreamFoldersDeleted(ctx, c.Passport); err != nil {
 			return EraseResponse{}, err
 		}
 	}
@@ -115,14 +115,14 @@ func erase(ctx context.Context, cs *gate.Customers, c Request) (_ EraseResponse,
 	result, err := eraseCustomer(ctx, cs, c)
 	result.Confirmed = confirmed
 	result.Known = result.Known || len(confirmed) > 0
-	if errors.Is(err, gate.ErrFilesMayRemain) {
+	if errors.Is(err, gate.ErrFilesMayRemainUpstream) {
 		result.Remains = strings.ReplaceAll(err.Error(), "\n", "; ")
 		return result, nil
 	}
 	return result, err
 }
 
-func eraseCustomer(ctx context.Context, cs *gate.Customers, c Request) (EraseResponse, error) {
+func eraseCustomer(ctx context.Context, cs *gate.CustomerManager, c Request) (EraseResponse, error) {
 	if !c.Quick {
 		known, err := cs.Erase(ctx, c.Passport)
 		return EraseResponse{Passport: c.Passport, Known: known}, err

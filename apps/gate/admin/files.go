@@ -14,7 +14,7 @@ import (
 // listDamaged handles PathDamagedFiles.
 func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer) error {
 	if checkFirst {
-		if err := g.CheckIntegrity(ctx); err != nil {
+		if err := g.CheckIntegrityOfAllFiles(ctx); err != nil {
 			return err
 		}
 	}
@@ -28,7 +28,7 @@ func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer
 // findOrphans handles PathOrphans.
 func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, error) {
 	if c.Quick {
-		small, err := g.Customers().IsVaultQuickToSearch(ctx)
+		small, err := g.CustomerManager().IsVaultSmall(ctx)
 		if err != nil {
 			return nil, err
 		}

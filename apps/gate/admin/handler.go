@@ -39,7 +39,7 @@ func Handler(g *gate.Gate, backup *BackupService) http.Handler {
 		reply(path, func(ctx context.Context, c Request) (any, error) { return c, do(ctx, c) })
 	}
 
-	customerRoutes(g.Customers(), reply)
+	customerRoutes(g.CustomerManager(), reply)
 	reply(PathAddFolder, func(ctx context.Context, c Request) (any, error) {
 		p, err := g.AssignFolder(ctx, c.Passport, c.ID, c.Path)
 		if p.Folder == p.Path {
@@ -61,10 +61,10 @@ func Handler(g *gate.Gate, backup *BackupService) http.Handler {
 	change(PathRotateSecret, func(ctx context.Context, _ Request) error { return g.RotateTokenSecret(ctx) })
 
 	route(PathCustomers, func(ctx context.Context, c Request, w http.ResponseWriter) error {
-		return listCustomers(ctx, g.Customers(), c, w)
+		return listCustomers(ctx, g.CustomerManager(), c, w)
 	})
 	route(PathInvitations, func(ctx context.Context, _ Request, w http.ResponseWriter) error {
-		return writeArray(w, func(write func(gate.Invitation) error) error { return g.Customers().EachInvitation(ctx, write) })
+		return writeArray(w, func(write func(gate.Invitation) error) error { return g.CustomerManager().EachInvitation(ctx, write) })
 	})
 	route(PathFolders, func(ctx context.Context, c Request, w http.ResponseWriter) error {
 		return g.EachFolder(ctx, gate.FolderFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.FolderInfo) error {

@@ -122,8 +122,8 @@ func (m *Monitor) CheckResponsive() error {
 // ReservedPathPrefix returns the URL path prefix of the gate's own routes, which no customer's folder may use.
 func (m *Monitor) ReservedPathPrefix() string { return m.health.Load().reserved }
 
-// WithOpenAPI returns a handler that serves the gate's OpenAPI file, and passes all other requests to next.
-func (m *Monitor) WithOpenAPI(next http.Handler) http.Handler {
+// WithOpenAPIRoute returns a handler that serves the gate's OpenAPI file, and passes all other requests to next.
+func (m *Monitor) WithOpenAPIRoute(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != m.ReservedPathPrefix()+"openapi.yaml" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 			next.ServeHTTP(w, r)

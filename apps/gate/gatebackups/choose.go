@@ -28,7 +28,7 @@ type journals struct {
 // isLive reports whether a file in js.Live contains p's journal, at least up to the end of change file p.
 func (js *journals) isLive(p changeFile) bool {
 	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
-		id, err := JournalID(f)
+		id, err := ReadJournalIDFrom(f)
 		return err == nil && id == p.Journal && isIn(p.End, f)
 	})
 }
@@ -195,5 +195,5 @@ func ReadJournalID(journalPath string) (string, error) {
 		return "", err
 	}
 	defer journal.Close()
-	return JournalID(journal)
+	return ReadJournalIDFrom(journal)
 }

@@ -44,8 +44,8 @@ func isIn(p position, journal io.ReaderAt) bool {
 
 var journalHeader = regexp.MustCompile(`^dcann-revocations \d+ (\w+)\r?\n`)
 
-// JournalID returns the random ID in the first line of a gate's journal.
-func JournalID(journal io.ReaderAt) (string, error) {
+// ReadJournalIDFrom returns the random ID in the first line of a gate's journal.
+func ReadJournalIDFrom(journal io.ReaderAt) (string, error) {
 	start, err := io.ReadAll(io.NewSectionReader(journal, 0, 128))
 	if err != nil {
 		return "", err

@@ -101,7 +101,7 @@ func (f *journalFixture) copy(of backups.JournalOrigin, entries string) string {
 func (f *journalFixture) save(from JournalSource, entries string) string {
 	f.now = f.now.Add(time.Minute)
 	from.File = f.journal(from.Origin, entries)
-	path, err := SaveJournal(f.t.Context(), &f.output, from)
+	path, err := BackUpJournalChanges(f.t.Context(), &f.output, from)
 	check(f.t, err)
 	return path
 }
@@ -113,7 +113,7 @@ func (f *journalFixture) backUp(of backups.JournalOrigin, entries string) (path 
 
 	from := sourceOf(of)
 	from.SaveJournal = func() (err error) {
-		path, err = SaveJournal(f.t.Context(), &f.output, whole)
+		path, err = BackUpJournalChanges(f.t.Context(), &f.output, whole)
 		return err
 	}
 	_, err := f.output.Save(f.t.Context(), from)
@@ -121,7 +121,7 @@ func (f *journalFixture) backUp(of backups.JournalOrigin, entries string) (path 
 	return path
 }
 
-func (f *journalFixture) plan(gate Options) (*RestorePlan, error) {
+func (f *journalFixture) plan(gate RestoreOptions) (*RestorePlan, error) {
 	f.choice.Destination = f.output.Dir
 	plan, err := NewRestorePlan(f.t.Context(), &f.choice, gate)
 	f.t.Cleanup(plan.Close)
@@ -130,7 +130,7 @@ func (f *journalFixture) plan(gate Options) (*RestorePlan, error) {
 
 // restore plans a restore, and returns "ID HH:MM ENTRIES" for each journal copy that it would replay.
 func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
-	gate := Options{Provider: "a", Replay: slices.Clone(f.replay)}
+	gate := RestoreOptions{Provider: "a", Replay: slices.Clone(f.replay)}
 	for _, journal := range live {
 		gate.Replay = append(gate.Replay, journal.Name())
 	}

@@ -26,11 +26,11 @@ const AcceptJournalCopyFlag = "accept-journal-copy"
 const CancelledInvitationsWarning = "without the whole journal, the restore ends all open invitations that carry folders: " +
 	`to replace their codes, rerun "dcann gate invite" with a new --out`
 
-// SecondBackupHint tells the operator how to avoid testing a second backup (RestorePlan.Alternative).
-const SecondBackupHint = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
+// HowToTestOnlyOneBackup tells the operator how to avoid testing a second backup (RestorePlan.Alternative).
+const HowToTestOnlyOneBackup = "to test only the right backup, give the gate's setting data, and its bucket or upstream if it has one"
 
-// Options describe the gate being restored.
-type Options struct {
+// RestoreOptions describe the gate being restored.
+type RestoreOptions struct {
 	Provider         registry.ID // empty if the provider is unknown
 	Replay           []string    // paths of live journals, or locations of change files
 	AcceptedCopyTime time.Time   // a journal copy from this time or later is treated as complete
@@ -59,7 +59,7 @@ type RestorePlan struct {
 	Alternative string `json:"-"`
 
 	choice  *backups.RestoreSelector
-	gate    Options
+	gate    RestoreOptions
 	sources journals
 	// plain lists the plain copies that the operator named in place of lost journals. A copy's time is its file's modification
 	// time.
@@ -70,7 +70,7 @@ type RestorePlan struct {
 
 // NewRestorePlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
 // copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
-func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, options Options) (*RestorePlan, error) {
+func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, options RestoreOptions) (*RestorePlan, error) {
 	p := &RestorePlan{choice: selector, gate: options}
 	for _, location := range options.Replay {
 		if err := p.addJournal(ctx, location); err != nil {
@@ -289,7 +289,7 @@ func (p *RestorePlan) bestBackup(newestFirst []backups.Backup) backups.Backup {
 	case p.gate.StoresUnknown:
 		p.Alternative = withFiles[0].Path()
 		p.choice.Say("WARNING: the newest backup lacks the content of files, so a gate with local files would restore %s. "+
-			"Both are tested: %s", p.Alternative, SecondBackupHint)
+			"Both are tested: %s", p.Alternative, HowToTestOnlyOneBackup)
 	default:
 		p.choice.Say("WARNING: the newer backup %s is passed over, because it lacks the content of files", best.Path())
 		best = withFiles[0]
@@ -326,7 +326,7 @@ func (p *RestorePlan) addJournal(ctx context.Context, location string) error {
 // each copy, because change files in that directory may have later entries.
 func (p *RestorePlan) findPlainCopies() {
 	for _, f := range p.sources.Live {
-		id, err := JournalID(f) // if f is not a journal, the replay will report the error
+		id, err := ReadJournalIDFrom(f) // if f is not a journal, the replay will report the error
 		if err != nil || p.hasOriginal(id) {
 			continue
 		}
@@ -344,7 +344,7 @@ func (p *RestorePlan) findPlainCopies() {
 // hasOriginal reports whether the plan has the journal with this ID in a file that is not a plain copy.
 func (p *RestorePlan) hasOriginal(id string) bool {
 	return slices.ContainsFunc(p.sources.Live, func(f *os.File) bool {
-		found, _ := JournalID(f)
+		found, _ := ReadJournalIDFrom(f)
 		return found == id && !datedCopyName.MatchString(filepath.Base(f.Name()))
 	})
 }
@@ -365,7 +365,7 @@ func (p *RestorePlan) accepts(copied time.Time) bool {
 // lacks entries that a stored copy has. Length is no guide: a rolled-back journal may have grown longer than the stored copy. The
 // operator can override the result with AcceptJournalCopyFlag.
 func (p *RestorePlan) distrusts(live *os.File) bool {
-	id, _ := JournalID(live) // if the file is not a journal, the replay will report the error
+	id, _ := ReadJournalIDFrom(live) // if the file is not a journal, the replay will report the error
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })
 }
 
@@ -377,11 +377,11 @@ func OldestCopyTime(copies []JournalCopy) time.Time {
 	return slices.MinFunc(copies, func(a, b JournalCopy) int { return a.Time.Compare(b.Time) }).Time
 }
 
-// Lines describes the plan for the operator.
-func (p *RestorePlan) Lines() (lines []string) {
+// DescriptionLines describes the plan for the operator.
+func (p *RestorePlan) DescriptionLines() (lines []string) {
 	lines = []string{"backup: " + p.Backup}
 	if !p.RecoveryPoint.IsZero() {
-		lines = p.PlanSummary.Lines()
+		lines = p.PlanSummary.DescriptionLines()
 	}
 	for _, path := range p.Journals {
 		lines = append(lines, "journal: "+path)

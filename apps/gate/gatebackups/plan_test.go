@@ -20,13 +20,13 @@ func TestChoiceOfBackupDependsOnFileStorage(t *testing.T) {
 
 	for name, test := range map[string]struct {
 		files                   []string
-		gate                    Options
+		gate                    RestoreOptions
 		want, alternative, says string
 	}{
 		"on its disk":     {files: both, want: older, says: "is passed over"},
-		"in a bucket":     {files: both, gate: Options{HasBucket: true}, want: withoutFiles, says: "--until 2026-01-01"},
-		"at an upstream":  {files: both, gate: Options{HasUpstream: true}, want: withoutFiles},
-		"unknown":         {files: both, gate: Options{StoresUnknown: true}, want: withoutFiles, alternative: older},
+		"in a bucket":     {files: both, gate: RestoreOptions{HasBucket: true}, want: withoutFiles, says: "--until 2026-01-01"},
+		"at an upstream":  {files: both, gate: RestoreOptions{HasUpstream: true}, want: withoutFiles},
+		"unknown":         {files: both, gate: RestoreOptions{StoresUnknown: true}, want: withoutFiles, alternative: older},
 		"in no backup":    {files: []string{withoutFiles}, want: withoutFiles, says: "the gate needs its bucket"},
 		"some are broken": {files: []string{older, damaged}, want: damaged, says: "some files were damaged"},
 	} {
@@ -103,7 +103,7 @@ func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 			}
 			check(t, os.Rename(f.journal(firstGate, test.plain).Name(), plain))
 			check(t, os.Chtimes(plain, f.now, f.now))
-			gate := Options{Replay: []string{plain}}
+			gate := RestoreOptions{Replay: []string{plain}}
 			if test.live {
 				gate.Replay = append(gate.Replay, f.journal(firstGate, "12").Name())
 			}
@@ -136,7 +136,7 @@ func TestRestoreChoosesLatestBackupWithinSameSecond(t *testing.T) {
 		for range 6 {
 			saved, err := f.output.Save(t.Context(), sourceOf(firstGate))
 			check(t, err)
-			plan, err := f.plan(Options{})
+			plan, err := f.plan(RestoreOptions{})
 			if err != nil || plan.Backup != saved.File {
 				t.Fatalf("got %q, %v, want the last backup, %q", plan.Backup, err, saved.File)
 			}
@@ -194,7 +194,7 @@ func TestRestoreDoesNotGuessJournalsIfBackupLacksTimeline(t *testing.T) {
 					f.choice.PlanOnly = true
 					check(t, os.WriteFile(f.choice.File, nil, 0o600))
 				}
-				gate := Options{ServedTimelines: test.served, NoChanges: test.noChanges, IsTestRestore: test.isTest}
+				gate := RestoreOptions{ServedTimelines: test.served, NoChanges: test.noChanges, IsTestRestore: test.isTest}
 				if test.live != "" {
 					gate.Replay = []string{f.journal(firstGate, test.live).Name()}
 				}
@@ -234,7 +234,7 @@ func TestReplayCanBeStoppedAtGivenChangeFile(t *testing.T) {
 	f.copy(firstGate, "123")
 
 	f.choice.File = filepath.Join(f.output.Dir, "gate-a-20260105T000100Z-aaaaaaaaaaaa.backup.age")
-	plan, err := f.plan(Options{NoChanges: true, Replay: []string{named}})
+	plan, err := f.plan(RestoreOptions{NoChanges: true, Replay: []string{named}})
 	check(t, err)
 	if _, copies := plan.OpenJournals(t.Context()); entriesOf(t, copies) != "12" {
 		t.Error("the restore does not replay exactly the entries up to the named piece")
@@ -249,19 +249,19 @@ func TestTimelineOfTestRestoreIsNotChosenAutomatically(t *testing.T) {
 	f.backUp(laterGate, "9")
 
 	for _, served := range [][]string{{firstGate.Timeline}, nil} { // nil means that the machine is lost
-		if _, err := f.plan(Options{ServedTimelines: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
+		if _, err := f.plan(RestoreOptions{ServedTimelines: served}); err == nil || !strings.Contains(err.Error(), "--timeline") {
 			t.Errorf("having served %q: got %v, want a refusal that names --timeline", served, err)
 		}
 	}
 
 	// The weekly test restore runs unattended and without a live journal, so it must not require a choice.
-	_, err := f.plan(Options{IsTestRestore: true})
+	_, err := f.plan(RestoreOptions{IsTestRestore: true})
 	check(t, err)
 
 	// The operator need not choose a timeline in two cases: the gate ran on the latest timeline, or the gate's timeline has no
 	// backup yet. The second case arises just after a restore.
 	for _, served := range []string{laterGate.Timeline, "cccccccccccc"} {
-		_, err := f.plan(Options{ServedTimelines: []string{served}})
+		_, err := f.plan(RestoreOptions{ServedTimelines: []string{served}})
 		check(t, err)
 	}
 }

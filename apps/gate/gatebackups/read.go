@@ -79,7 +79,7 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 			env.Say("WARNING: an earlier version of the journal %s is replayed too. If the journal was rolled back, "+
 				"the entries between %s and that rollback are lost", c.ID, b.tip.Time.Format(time.RFC3339))
 		}
-		env.WarnOfOldObjectVersions(backups.EmbeddedFiles(b.changeFiles))
+		env.WarnOfOldObjectVersions(backups.FilesOf(b.changeFiles))
 	}
 }
 
@@ -183,7 +183,7 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 		return changeFile{}, err
 	}
 
-	for i, f := range backups.Prefetch(ctx, backups.EmbeddedFiles(changeFiles)) {
+	for i, f := range backups.PrefetchFiles(ctx, backups.FilesOf(changeFiles)) {
 		p := changeFiles[i]
 		// The file was not prefetched, which may mean that the stored object is corrupt.
 		if f.NeedsDownload() {
@@ -243,7 +243,7 @@ func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions [
 }
 
 func copyBranch(ctx context.Context, in *backups.Input, w io.Writer, changeFiles []changeFile) error {
-	for i, f := range backups.Prefetch(ctx, backups.EmbeddedFiles(changeFiles)) {
+	for i, f := range backups.PrefetchFiles(ctx, backups.FilesOf(changeFiles)) {
 		if err := copyChangeFile(ctx, in, w, f, changeFiles[i].JournalBytes()); err != nil {
 			return err
 		}

@@ -54,9 +54,9 @@ type saver struct {
 	to backups.Destination
 }
 
-// SaveJournal stores the part of a revocation journal that is not yet at the backup destination. It returns the path of the new
+// BackUpJournalChanges stores the part of a revocation journal that is not yet at the backup destination. It returns the path of the new
 // change file, or "" if it wrote none.
-func SaveJournal(ctx context.Context, output *backups.Output, journal JournalSource) (string, error) {
+func BackUpJournalChanges(ctx context.Context, output *backups.Output, journal JournalSource) (string, error) {
 	retry := backups.ShortRetry
 	if journal.Whole { // a complete copy is part of a full backup
 		retry = backups.LongRetry
@@ -73,7 +73,7 @@ func SaveJournal(ctx context.Context, output *backups.Output, journal JournalSou
 		return "", err
 	}
 	// Continue even if this check fails, because a blocked or unavailable gate may have new revocations.
-	_ = to.CheckServerForRollback(backups.EmbeddedFiles(stored))
+	_ = to.CheckServerForRollback(backups.FilesOf(stored))
 
 	onlyGrowth := journal.Stopped || journal.Incomplete
 	if onlyGrowth && len(stored) == 0 {
@@ -96,7 +96,7 @@ func SaveJournal(ctx context.Context, output *backups.Output, journal JournalSou
 // recentChangeFiles lists only a journal's last complete copy and the change files after it, so the number of requests does not
 // grow with the retention period. If origin has no timeline, it uses the timeline of the last complete copy.
 func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrigin) ([]changeFile, error) {
-	wholes, err := s.to.List(ctx, backups.FullJournalCopyPrefix(origin.Journal), "")
+	wholes, err := s.to.ListFiles(ctx, backups.FullJournalCopyPrefix(origin.Journal), "")
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func (s saver) recentChangeFiles(ctx context.Context, origin backups.JournalOrig
 
 	base := own[len(own)-1]
 	first := changeFile{JournalOrigin: base.JournalOrigin, Time: base.Time}
-	files, err := s.to.List(ctx, first.NamePrefixWithoutTime(), first.NamePrefixWithTime())
+	files, err := s.to.ListFiles(ctx, first.NamePrefixWithoutTime(), first.NamePrefixWithTime())
 	later := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool { return p.JournalOrigin == base.JournalOrigin })
 	return append([]changeFile{base}, later...), err
 }
@@ -195,7 +195,7 @@ func (s saver) putChangeFile(ctx context.Context, p changeFile, journal io.Reade
 		return "", nil
 	}
 
-	path, err := s.to.Put(ctx, name, copyTo)
+	path, err := s.to.WriteNewFile(ctx, name, copyTo)
 	if anotherRunWasFaster := errors.Is(err, fs.ErrExist); err != nil && !anotherRunWasFaster {
 		return "", err
 	}

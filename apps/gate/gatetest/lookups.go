@@ -25,7 +25,7 @@ func (u *underWay) add(n int) {
 
 // The "between" method waits until no lookup is in flight, and then runs f while blocking new lookups.
 func (u *underWay) between(f func()) error {
-	return testkit.Poll(context.Background(), testkit.WaitTimeout, testkit.ConditionAsErrorFunc("the end of the gates' look-ups", func() bool {
+	return testkit.PollUntilOK(context.Background(), testkit.WaitTimeout, testkit.ConditionAsErrorFunc("the end of the gates' look-ups", func() bool {
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		if u.count == 0 {

@@ -92,8 +92,8 @@ func newWorld(t testing.TB, inBubble bool) *World {
 	return w
 }
 
-// AddNode starts another node of the registry, and returns its URL. Trust does not list it.
-func (w *World) AddNode() string { return w.StartServer(http.HandlerFunc(w.answer)).URL }
+// StartRegistryNode starts another node of the registry, and returns its URL. Trust does not list it.
+func (w *World) StartRegistryNode() string { return w.StartServer(http.HandlerFunc(w.answer)).URL }
 
 // StartServer starts an HTTP server for h in this world, which runs until the test ends.
 func (w *World) StartServer(h http.Handler) *httptest.Server {
@@ -152,7 +152,7 @@ func (w *World) publish(change func()) {
 }
 
 func (w *World) seal() {
-	w.view = w.registry.Seal()
+	w.view = w.registry.SealAndSnapshot()
 	w.sealed = time.Now()
 }
 
@@ -259,9 +259,9 @@ func (r *Record) Deactivate() {
 	r.w.publish(func() { r.w.registry.UpdateOrDeactivate(r.ID, nil) })
 }
 
-// Accredit publishes an organisation's accreditation status and epoch.
-func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
-	r.w.publish(func() { r.w.registry.Accredit(r.ID, status, epoch) })
+// PublishAccreditation publishes an organisation's accreditation status and epoch.
+func (r *Record) PublishAccreditation(status registry.OrgStatus, epoch uint64) {
+	r.w.publish(func() { r.w.registry.SetOrgStatus(r.ID, status, epoch) })
 }
 
 // AddKey generates a key, adds it to the record, and publishes the record.
@@ -283,7 +283,7 @@ func (w *World) organisation(content registry.Record) Organisation {
 	content.Jurisdiction = rogue.DefaultCountry
 	var o Organisation
 	o.Record, o.Signer = w.create(content, "sign-1", registry.UseSign)
-	o.Accredit(registry.OrgActive, 1)
+	o.PublishAccreditation(registry.OrgActive, 1)
 	return o
 }
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// BenchmarkForward compares downloads through Forward with downloads through httputil.ReverseProxy, with the same number of idle
+// BenchmarkForward compares downloads through ProxyRead with downloads through httputil.ReverseProxy, with the same number of idle
 // connections.
 func BenchmarkForward(b *testing.B) {
 	for _, size := range []int{1 << 10, 10 << 20} {
@@ -27,7 +27,7 @@ func BenchmarkForward(b *testing.B) {
 		proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 256}
 		b.Run(fmt.Sprint(size, "/ReverseProxy"), func(b *testing.B) { read(b, serve(b, proxy.ServeHTTP), size) })
 		b.Run(fmt.Sprint(size, "/Forward"), func(b *testing.B) {
-			read(b, serve(b, func(w http.ResponseWriter, r *http.Request) { _ = v.Forward(w, r, "s/k/file") }), size)
+			read(b, serve(b, func(w http.ResponseWriter, r *http.Request) { _ = v.ProxyRead(w, r, "s/k/file") }), size)
 		})
 	}
 }

@@ -41,10 +41,10 @@ const (
 	FullPagingFiles  = 1001
 )
 
-// PagingTestFileCount returns how many files the paging test must create to show that dir is listed completely. The quick form of
+// FileCountForPagingTest returns how many files the paging test must create to show that dir is listed completely. The quick form of
 // the test shows that a server can list QuickPagingFiles entries without truncation. The quick form is enough if dir's tree has
 // fewer entries than that.
-func (v *Client) PagingTestFileCount(ctx context.Context, dir string) int {
+func (v *Client) FileCountForPagingTest(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
 	for i, dirs := 0, []string{dir}; i < len(dirs); i++ {

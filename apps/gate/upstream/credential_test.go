@@ -39,7 +39,7 @@ func TestCredentialsFileIsReloaded(t *testing.T) {
 		storagetest.Must(t, os.Truncate(file, 0))
 		time.Sleep(time.Second)
 		storagetest.Must(t, v.Ping(t.Context()))
-		if warnings := v.Warnings(); len(warnings) != 1 || !strings.HasSuffix(warnings[0], "the file is empty") {
+		if warnings := v.AuthFileWarnings(); len(warnings) != 1 || !strings.HasSuffix(warnings[0], "the file is empty") {
 			t.Errorf("got the warnings %q, want one that the file is empty", warnings)
 		}
 	})

@@ -32,14 +32,14 @@ const unknownType = "application/octet-stream"
 
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
-// Forward proxies a GET or HEAD for path to the upstream, and streams the response to w. It ignores r's URL. If the client has
-// caused an error status, such as 404 or 412, Forward passes the status on without the upstream's body. But if the upstream also
-// returns 404 for its root, the upstream is broken, and Forward returns an error.
+// ProxyRead proxies a GET or HEAD for path to the upstream, and streams the response to w. It ignores r's URL. If the client has
+// caused an error status, such as 404 or 412, ProxyRead passes the status on without the upstream's body. But if the upstream also
+// returns 404 for its root, the upstream is broken, and ProxyRead returns an error.
 //
-// If Forward returns an error, it has not written to w. If the transfer fails after the first write, Forward panics with
+// If ProxyRead returns an error, it has not written to w. If the transfer fails after the first write, ProxyRead panics with
 // http.ErrAbortHandler, as httputil.ReverseProxy does. The panic keeps a client from mistaking a partial response for a complete
 // one.
-func (v *Client) Forward(w http.ResponseWriter, r *http.Request, path string) error {
+func (v *Client) ProxyRead(w http.ResponseWriter, r *http.Request, path string) error {
 	if err := CheckPath(path); err != nil {
 		return err
 	}

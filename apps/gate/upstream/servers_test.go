@@ -56,7 +56,7 @@ func forward(v *Client, method, path, body string, headers ...string) (*httptest
 	for pair := range slices.Chunk(headers, 2) {
 		r.Header.Add(pair[0], pair[1])
 	}
-	return w, v.Forward(w, r, path)
+	return w, v.ProxyRead(w, r, path)
 }
 
 // wantStatus calls forward, and expects this status.

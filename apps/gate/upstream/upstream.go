@@ -144,8 +144,8 @@ func (o Options) readCredential() (string, error) {
 	return credential, nil
 }
 
-// Warnings returns a warning if Options.AuthorizationFile has become unusable.
-func (v *Client) Warnings() []string { return v.credential.Warnings("upstream-auth-file") }
+// AuthFileWarnings returns a warning if Options.AuthorizationFile has become unusable.
+func (v *Client) AuthFileWarnings() []string { return v.credential.Warnings("upstream-auth-file") }
 
 // CheckPath returns ErrPath for a path that the methods of Client reject.
 func CheckPath(path string) error {

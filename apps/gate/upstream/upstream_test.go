@@ -150,7 +150,7 @@ func TestTruncatedUpstreamResponseReachesClientAsError(t *testing.T) {
 		panic(http.ErrAbortHandler)
 	}), Options{})
 
-	resp, err := http.Get(serve(t, func(w http.ResponseWriter, r *http.Request) { _ = v.Forward(w, r, "s/a") }))
+	resp, err := http.Get(serve(t, func(w http.ResponseWriter, r *http.Request) { _ = v.ProxyRead(w, r, "s/a") }))
 	must(t, err)
 	defer resp.Body.Close()
 	if body, err := io.ReadAll(resp.Body); err == nil {

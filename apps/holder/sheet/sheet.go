@@ -68,8 +68,8 @@ func (s Sheet) line() string {
 	return formatPrefix + "1 " + string(s.Passport) + " " + strings.Join(s.Words, " ")
 }
 
-// Text returns the printable sheet. recoveryCommand is the command to print on it. Each note is printed as a # comment.
-func (s Sheet) Text(recoveryCommand string, notes ...string) (string, error) {
+// PrintableText returns the printable sheet. recoveryCommand is the command to print on it. Each note is printed as a # comment.
+func (s Sheet) PrintableText(recoveryCommand string, notes ...string) (string, error) {
 	code, err := qr.Encode(s.line(), qr.M)
 	if err != nil {
 		return "", err

@@ -35,7 +35,7 @@ func exampleKey(t testing.TB) jws.Multikey {
 
 // exampleText returns the example as it is printed.
 func exampleText(t testing.TB) string {
-	text, err := example.Text("dcann wallet recover")
+	text, err := example.PrintableText("dcann wallet recover")
 	if err != nil {
 		t.Fatal(err)
 	}

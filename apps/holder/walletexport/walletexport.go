@@ -72,7 +72,7 @@ func Export(dir wallet.Dir) (archive []byte, fileCount int, err error) {
 			return err
 		case !info.Mode().IsRegular():
 			return invalid("%s is neither a file nor a link to one: move it out of the wallet directory",
-				walletdir.Path(dir, name))
+				walletdir.FilePath(dir, name))
 		}
 
 		fileCount++
@@ -100,8 +100,8 @@ func Export(dir wallet.Dir) (archive []byte, fileCount int, err error) {
 var errTooLarge = invalid("the wallet is too large: expected at most %d files, of less than %d MiB in all", maxExportFiles,
 	MaxBytes>>20)
 
-// CheckEmpty returns an error if the wallet directory is not empty.
-func CheckEmpty(dir wallet.Dir) error {
+// CheckDirEmpty returns an error if the wallet directory is not empty.
+func CheckDirEmpty(dir wallet.Dir) error {
 	entries, err := hostfs.ReadDir(string(dir))
 	switch {
 	case len(entries) > 0:
@@ -124,7 +124,7 @@ func CheckHeader(fileStart []byte) error {
 
 // Import creates a wallet directory from an export. dir must be missing or empty. A failed Import leaves dir unchanged.
 func Import(dir wallet.Dir, archive []byte) (fileCount int, err error) {
-	if err := CheckEmpty(dir); err != nil {
+	if err := CheckDirEmpty(dir); err != nil {
 		return 0, err
 	}
 

@@ -80,7 +80,7 @@ func TestImportIsAtomic(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := Import(second, archive)
-	key, _ := wallet.ReadSecret(walletdir.Path(second, "keys", "a.pem"))
+	key, _ := wallet.ReadSecret(walletdir.FilePath(second, "keys", "a.pem"))
 	if err != nil || files != 1 || string(key) != "key" {
 		t.Errorf("round trip: got %d files, key %q, error %v; want only the key", files, key, err)
 	}

@@ -23,7 +23,7 @@ type keptWishes struct {
 // Read returns the wishes stored in a wallet directory, or nil if it has none.
 func Read(dir wallet.Dir) ([]offers.Wish, error) {
 	var kept keptWishes
-	if err := walletdir.ReadJSON(walletdir.Path(dir, wishesFile), &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := walletdir.ReadJSON(walletdir.FilePath(dir, wishesFile), &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	return kept.Wishes, nil
@@ -34,7 +34,7 @@ func Edit(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]of
 	if err := durable.MakeDir(string(dir), 0o700); err != nil {
 		return nil, err
 	}
-	unlock, err := lockedfile.MutexAt(walletdir.Path(dir, "wishes.lock")).Lock()
+	unlock, err := lockedfile.MutexAt(walletdir.FilePath(dir, "wishes.lock")).Lock()
 	if err != nil {
 		return nil, err
 	}
@@ -48,5 +48,5 @@ func Edit(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]of
 	if err != nil {
 		return nil, err
 	}
-	return all, walletdir.WriteJSON(walletdir.Path(dir, wishesFile), keptWishes{walletdir.FileFormatVersion, all})
+	return all, walletdir.WriteJSON(walletdir.FilePath(dir, wishesFile), keptWishes{walletdir.FileFormatVersion, all})
 }

@@ -42,7 +42,7 @@ type Store struct {
 	// lacksFreelist is true if the last commit did not write the freelist. It is modified only while mu is held.
 	lacksFreelist atomic.Bool
 
-	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
+	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that WipeDeletedValues can wait for them
 
 	mu sync.Mutex
 	// open is the group whose transaction is open. It is non-nil only while another Update is waiting to join the group.

@@ -54,7 +54,7 @@ type row struct{ key, value []byte }
 func (w *writer) Lock(string) error { return nil }
 
 func (w *writer) Put(key string, value []byte) error {
-	if err := storage.CheckKey(key); err != nil {
+	if err := storage.CheckKeyLength(key); err != nil {
 		return err
 	}
 	return w.write(row{[]byte(key), append([]byte{}, value...)}) // the copy of value is never nil, because nil means absent

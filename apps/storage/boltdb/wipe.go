@@ -11,13 +11,13 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// wipePages is the number of pages that Wipe checks in one step. Updates are blocked during each step.
+// wipePages is the number of pages that WipeDeletedValues checks in one step. Updates are blocked during each step.
 const wipePages = 1024
 
-// Wipe implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an erased customer's
+// WipeDeletedValues implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an erased customer's
 // data, remain in its free pages. Wipe overwrites these pages with zeros, through a second handle of the file. It waits for
 // running Snapshots.
-func (s *Store) Wipe(ctx context.Context) error {
+func (s *Store) WipeDeletedValues(ctx context.Context) error {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
 	if err != nil {
 		return fmt.Errorf("cannot wipe the database's free pages: %w", err)

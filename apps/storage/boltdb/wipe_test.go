@@ -53,7 +53,7 @@ func TestWipeErasesDeletedRowsAfterReadersFinish(t *testing.T) {
 	reader.Go(func() {
 		err := s.View(ctx, func(r storage.Reader) error {
 			close(began)
-			for s.views.TryRLock() { // TryRLock fails once Wipe is waiting for this View
+			for s.views.TryRLock() { // TryRLock fails once WipeDeletedValues is waiting for this View
 				s.views.RUnlock()
 				if err := checkRows(r, "secret"); err != nil {
 					return err
@@ -77,7 +77,7 @@ func TestWipeErasesDeletedRowsAfterReadersFinish(t *testing.T) {
 	}
 
 	before := hasSecret()
-	storagetest.Must(t, s.Wipe(ctx))
+	storagetest.Must(t, s.WipeDeletedValues(ctx))
 	reader.Wait()
 	if !before || hasSecret() {
 		t.Errorf("deleted rows in the file before Wipe: %t, after it: %t; want only before", before, hasSecret())

@@ -129,7 +129,7 @@ func TestFailoverFindsNewPrimaryAndIncreasesGeneration(t *testing.T) {
 	}
 
 	// Check warns of asynchronous replication, even for a role without privileges.
-	must(t, storagetest.ExecSQL(t.Context(), pair.Primary.URL(), "create role plain login password '"+storagetest.Password+"';"+
+	must(t, storagetest.ExecSQL(t.Context(), pair.Primary.URL(), "create role plain login password '"+storagetest.ServerPassword+"';"+
 		"grant select on dcann_gate_format to plain"))
 	plain := open(t, strings.Replace(pair.URL, "gate:", "plain:", 1))
 	for _, names := range []string{"*", ""} {

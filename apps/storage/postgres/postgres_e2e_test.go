@@ -87,7 +87,7 @@ func TestStoreWorksWithRealPostgres(t *testing.T) {
 	})
 
 	t.Run("no password in errors", func(t *testing.T) {
-		_, err := Open(t.Context(), strings.Replace(url, storagetest.Password, "hunter2", 1))
+		_, err := Open(t.Context(), strings.Replace(url, storagetest.ServerPassword, "hunter2", 1))
 		if err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("Open with a wrong password: got %v, want an error without the password", err)
 		}

@@ -134,7 +134,7 @@ func (s *session) Lock(name string) error {
 }
 
 func (s *session) Put(key string, value []byte) error {
-	if err := storage.CheckKey(key); err != nil {
+	if err := storage.CheckKeyLength(key); err != nil {
 		return err
 	}
 	if value == nil {

@@ -88,7 +88,7 @@ func TestEachConnectionReloadsRootCertificates(t *testing.T) {
 }
 
 // Without sslrootcert, pgx checks the host name even with sslmode=verify-ca.
-func TestWrongHostNameErrorSuggestsRootCertificate(t *testing.T) {
+func TestHostMismatchErrorMentionsSSLRootCert(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "server.crt")
 	pemtest.WriteCertificate(t, file, file+".key", 1)
 	pair, err := tls.LoadX509KeyPair(file, file+".key")

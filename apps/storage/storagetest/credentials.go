@@ -13,7 +13,7 @@ import (
 func UseRestrictedS3Credentials(t testing.TB, endpoint, policyStatements string) {
 	t.Helper()
 	role, err := credentials.NewSTSAssumeRole(endpoint, credentials.STSAssumeRoleOptions{
-		AccessKey: "gate", SecretKey: Password,
+		AccessKey: "gate", SecretKey: ServerPassword,
 		Policy: `{"Version":"2012-10-17","Statement":[` + policyStatements + `]}`,
 	})
 	Must(t, err)

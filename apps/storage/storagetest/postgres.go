@@ -52,7 +52,7 @@ func (s *PostgresServer) URL() string { return postgresURL("postgres", s.port) }
 func (s *PostgresServer) Crash() { s.process.SignalAndWait(syscall.SIGQUIT) }
 
 func postgresURL(database string, ports ...string) string {
-	return "postgres://gate:" + Password + "@127.0.0.1:" + strings.Join(ports, ",127.0.0.1:") + "/" + database + "?sslmode=disable"
+	return "postgres://gate:" + ServerPassword + "@127.0.0.1:" + strings.Join(ports, ",127.0.0.1:") + "/" + database + "?sslmode=disable"
 }
 
 func newServer(t testing.TB) *PostgresServer {
@@ -69,7 +69,7 @@ func newServer(t testing.TB) *PostgresServer {
 func newPrimary(t testing.TB) *PostgresServer {
 	t.Helper()
 	s := newServer(t)
-	Must(t, os.WriteFile(filepath.Join(s.dir, "password"), []byte(Password), 0o644))
+	Must(t, os.WriteFile(filepath.Join(s.dir, "password"), []byte(ServerPassword), 0o644))
 	s.run(t, "initdb", "-D", "data", "-U", "gate", "-A", "scram-sha-256", "--pwfile", "password", "--no-sync", "--no-locale",
 		"--wal-segsize=1")
 	s.start(t)
@@ -117,7 +117,7 @@ func (p *PrimaryAndStandby) startStandby(t testing.TB) {
 	t.Helper()
 	p.Standby.run(t, "pg_basebackup", "-D", "data", "-d", p.Primary.URL(), "--write-recovery-conf", "--checkpoint=fast", "--no-sync")
 	p.Standby.start(t)
-	p.WaitForStandby(t)
+	p.WaitUntilStandbyCatchesUp(t)
 }
 
 // RebuildOldPrimary rebuilds the old primary as a standby of the new primary. It does nothing unless Failover was called.
@@ -131,9 +131,9 @@ func (p *PrimaryAndStandby) RebuildOldPrimary(t testing.TB) {
 	p.startStandby(t)
 }
 
-// WaitForStandby waits until the standby has replayed everything that the primary has committed. Do not call it after
+// WaitUntilStandbyCatchesUp waits until the standby has replayed everything that the primary has committed. Do not call it after
 // StopReplication.
-func (p *PrimaryAndStandby) WaitForStandby(t testing.TB) {
+func (p *PrimaryAndStandby) WaitUntilStandbyCatchesUp(t testing.TB) {
 	t.Helper()
 	var position string
 	Must(t, query(t.Context(), p.Primary.URL(), "select pg_current_wal_flush_lsn()::text", &position))
@@ -144,7 +144,7 @@ func (p *PrimaryAndStandby) WaitForStandby(t testing.TB) {
 // StopReplication waits for the standby to catch up, and then disconnects it, so that it misses all later commits.
 func (p *PrimaryAndStandby) StopReplication(t testing.TB) {
 	t.Helper()
-	p.WaitForStandby(t)
+	p.WaitUntilStandbyCatchesUp(t)
 	SetPostgresParameter(t, p.Standby.URL(), "primary_conninfo", "")
 	AwaitSQLCondition(t, p.Standby.URL(), "not exists (select from pg_stat_wal_receiver)")
 }
@@ -173,7 +173,7 @@ func StartPgBouncer(t testing.TB, databaseURL string) (poolerURL string) {
 
 	dir := sharedDir(t)
 	port := testkit.FreePort(t)
-	Must(t, os.WriteFile(filepath.Join(dir, "users"), []byte(`"gate" "`+Password+`"`+"\n"), 0o644))
+	Must(t, os.WriteFile(filepath.Join(dir, "users"), []byte(`"gate" "`+ServerPassword+`"`+"\n"), 0o644))
 	Must(t, os.WriteFile(filepath.Join(dir, "ini"), []byte("[databases]\n"+target+`
 [pgbouncer]
 listen_addr = 127.0.0.1
@@ -205,7 +205,7 @@ func SetPostgresParameter(t testing.TB, databaseURL, name, value string) {
 // AwaitSQLCondition polls a PostgreSQL server until the given SQL expression is true.
 func AwaitSQLCondition(t testing.TB, databaseURL, condition string) {
 	t.Helper()
-	Must(t, testkit.Poll(t.Context(), testkit.WaitTimeout, func() error {
+	Must(t, testkit.PollUntilOK(t.Context(), testkit.WaitTimeout, func() error {
 		var is bool
 		if err := query(t.Context(), databaseURL, "select "+condition, &is); err != nil || is {
 			return err

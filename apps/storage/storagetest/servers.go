@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// Password is the PostgreSQL user's password, and the S3 server's secret key.
-const Password = "only-for-this-test"
+// ServerPassword is the PostgreSQL user's password, and the S3 server's secret key.
+const ServerPassword = "only-for-this-test"
 
 // StartS3 starts SeaweedFS on loopback for the rest of the test, and returns the server's URL. The server has one empty bucket,
 // "vault". StartS3 sets the credentials in the environment, so the test cannot be parallel.
@@ -31,7 +31,7 @@ func StartS3(t testing.TB) (endpoint string) {
 	t.Helper()
 	weed := testkit.ToolPath(t, "weed")
 	dir := t.TempDir()
-	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
+	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + ServerPassword + `"}],
 		"actions":["Admin","Read","Write","List"]}]}`
 	Must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
 
@@ -59,7 +59,7 @@ func StartMinIO(t testing.TB) (endpoint string) {
 	host := "127.0.0.1:" + testkit.FreePort(t)
 	cmd := exec.Command(testkit.ToolPath(t, "minio"), "server", "--quiet", "--certs-dir", "certs", "--address", host, "objects")
 	cmd.Dir = t.TempDir()
-	cmd.Env = []string{"HOME=" + cmd.Dir, "MINIO_ROOT_USER=gate", "MINIO_ROOT_PASSWORD=" + Password,
+	cmd.Env = []string{"HOME=" + cmd.Dir, "MINIO_ROOT_USER=gate", "MINIO_ROOT_PASSWORD=" + ServerPassword,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off"}
 	return startS3(t, cmd, host)
 }
@@ -67,7 +67,7 @@ func StartMinIO(t testing.TB) (endpoint string) {
 // startS3 starts a server, creates its bucket, and sets the credentials.
 func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 	t.Helper()
-	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", Password, ""), MaxRetries: 1})
+	client, err := minio.New(host, &minio.Options{Creds: credentials.NewStaticV4("gate", ServerPassword, ""), MaxRetries: 1})
 	Must(t, err)
 	start(t, cmd, os.Kill, func(ctx context.Context) error {
 		made := client.MakeBucket(ctx, "vault", minio.MakeBucketOptions{})
@@ -78,7 +78,7 @@ func startS3(t testing.TB, cmd *exec.Cmd, host string) (endpoint string) {
 	})
 
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", Password)
+	t.Setenv("AWS_SECRET_ACCESS_KEY", ServerPassword)
 	t.Setenv("AWS_SESSION_TOKEN", "")
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", filepath.Join(cmd.Dir, "none"))
 	t.Setenv("AWS_CONFIG_FILE", filepath.Join(cmd.Dir, "none"))

@@ -37,7 +37,7 @@ import (
 // parseAskFlags parses flags, each given as name=value, into a grant.Ask.
 func parseAskFlags(t *testing.T, flags ...string) grant.Ask {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	ask := companycmd.AddRequestFlags(f)
+	ask := companycmd.AddAccessRequestFlags(f)
 	for _, flag := range flags {
 		name, value, _ := strings.Cut(flag, "=")
 		f.Lookup(name).Changed = true
@@ -83,13 +83,13 @@ func TestAttestFailsUntilAttestorIsAccredited(t *testing.T) {
 		Roles: []registry.Role{registry.RoleAttestor},
 		Keys:  []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}})
 	attest := func() commandResult {
-		node.SetHandler(r.Seal())
+		node.SetHandler(r.SealAndSnapshot())
 		return runAt(t, node.URL, "attest", "--trust", privateFile(t, "log "+r.VerifierKey()+"\nquorum none\n"), "--attestor", string(id),
 			"--sign-key", keyFileOf(t, key), "--kind", "mobile", "--claim", "phone_number=+33612345678", string(r.Alice))
 	}
 
 	attest().expect(program.ExitRefused, "ask the operator")
-	r.Accredit(id, registry.OrgActive, 1)
+	r.SetOrgStatus(id, registry.OrgActive, 1)
 	attest().expect(program.ExitOK)
 }
 

@@ -37,7 +37,7 @@ func newOutageList(t *testing.T, fault func(n int64, w http.ResponseWriter, r *h
 		l.mixed += fmt.Sprintf("%s\n%s\n", id, registry.NewID("xa", registry.OpIDOf([32]byte{byte(i)})))
 	}
 
-	view := home.Seal()
+	view := home.SealAndSnapshot()
 	var requests atomic.Int64
 	node := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(100 * time.Millisecond)

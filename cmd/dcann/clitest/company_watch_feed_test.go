@@ -77,8 +77,8 @@ func newWatchScene(t *testing.T, customers int) *watchScene {
 }
 
 func (s *watchScene) publish() {
-	s.home.view.Store(new(s.home.Seal()))
-	s.abroad.view.Store(new(s.abroad.Seal()))
+	s.home.view.Store(new(s.home.SealAndSnapshot()))
+	s.abroad.view.Store(new(s.abroad.SealAndSnapshot()))
 	s.sealed = time.Now()
 }
 

@@ -172,7 +172,7 @@ func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 		defer node.Close()
 
 		original := rogue.New()
-		current.Store(new(original.Seal()))
+		current.Store(new(original.SealAndSnapshot()))
 		p := newPerson(t, node.URL)
 		trust := p.writeFile("trust.txt", "log "+original.VerifierKey()+" "+node.URL+"\nquorum none\n")
 		watch := startCommand(t, nil, "watch", "--wallet", p.file("company"), "--trust", trust, "--answers", string(original.Alice))
@@ -191,7 +191,7 @@ func TestWatchReloadsTrustFileAfterRestore(t *testing.T) {
 
 		restored := original.RestoreFromBackup(original)
 		restored.DeactivateAlice()
-		current.Store(new(restored.Seal()))
+		current.Store(new(restored.SealAndSnapshot()))
 		expectOnce("get the new trust file")
 
 		p.writeFile("trust.txt", "log")

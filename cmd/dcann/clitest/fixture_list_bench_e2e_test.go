@@ -73,7 +73,7 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 	for {
 		select {
 		case <-p.Done():
-			if code := p.Wait(); code != 0 {
+			if code := p.WaitForExitCode(); code != 0 {
 				l.Fatalf("dcann %s: exit code %d: %s", args, code, &stderr)
 			}
 			l.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()

@@ -174,7 +174,7 @@ func (f *writerFixture) withFaults(name string, server http.Handler) http.Handle
 		default:
 			var once faultproxy.Proxy
 			once.SetRule(faultproxy.Rule{Fault: fault})
-			once.Handler(server).ServeHTTP(to, r)
+			once.WrapHandler(server).ServeHTTP(to, r)
 		}
 	})
 }

@@ -215,7 +215,7 @@ func isWholeSheet(content string) bool {
 		return false
 	}
 
-	text, err := parsed.Text("")
+	text, err := parsed.PrintableText("")
 	_, wordsAndCode, _ := strings.Cut(text, "\n\n")
 	return err == nil && strings.HasSuffix(content, wordsAndCode)
 }

@@ -62,7 +62,7 @@ func newProxyFixture(t *testing.T, front frontend) *proxyFixture {
 	f.attestor = f.addOrganisation("State", "--role", "attestor").ID
 	if front == nil {
 		front = func(p *faultproxy.Proxy, gate http.Handler) string {
-			s := newServer(p.Handler(gate))
+			s := newServer(p.WrapHandler(gate))
 			t.Cleanup(s.Close)
 			return s.Listener.Addr().String()
 		}
@@ -96,7 +96,7 @@ func (f *proxyFixture) startGate(name string, flags ...string) *proxiedGate {
 
 	l, err := httpservice.Listen(new(net.ListenConfig), f.t.Context(), "unix", socket+"-proxy")
 	f.check(err)
-	s := unstartedServer(f.proxy.Handler(forwardTo("unix", socket)))
+	s := unstartedServer(f.proxy.WrapHandler(forwardTo("unix", socket)))
 	s.Listener.Close()
 	s.Listener = l
 	s.Start()

@@ -90,7 +90,7 @@ func requireUsage(ts *testscript.TestScript, neg bool, ok bool, usage string) {
 func scriptReady(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 1, "ready FILE")
 	var r server.Addresses
-	ts.Check(testkit.Poll(context.Background(), waitTimeout, func() error { return readJSON(ts.MkAbs(args[0]), &r) }))
+	ts.Check(testkit.PollUntilOK(context.Background(), waitTimeout, func() error { return readJSON(ts.MkAbs(args[0]), &r) }))
 	ts.Check(os.Rename(ts.MkAbs(args[0]), ts.MkAbs(args[0])+".seen"))
 	ts.Setenv("DCANN_REGISTRY", r.HTTP)
 }
@@ -137,7 +137,7 @@ func (execute executor) eventually(ts *testscript.TestScript, neg bool, args []s
 	requireUsage(ts, neg, len(args) >= 1, "eventually PROGRAM …")
 	var code int
 	var show func()
-	err := testkit.Poll(context.Background(), waitTimeout, testkit.ConditionAsErrorFunc("exit code 0", func() bool {
+	err := testkit.PollUntilOK(context.Background(), waitTimeout, testkit.ConditionAsErrorFunc("exit code 0", func() bool {
 		if code, show = execute(ts, args); code != 0 {
 			time.Sleep(200 * time.Millisecond) // poll less often, because running a command is expensive
 		}
@@ -159,7 +159,7 @@ func scriptGet(ts *testscript.TestScript, neg bool, args []string) {
 
 func scriptShows(ts *testscript.TestScript, neg bool, args []string) {
 	requireUsage(ts, neg, len(args) == 2, "shows PATH TEXT")
-	ts.Check(testkit.Poll(context.Background(), waitTimeout, func() error {
+	ts.Check(testkit.PollUntilOK(context.Background(), waitTimeout, func() error {
 		res, err := http.Get(ts.Getenv("DCANN_REGISTRY") + args[0])
 		ts.Check(err)
 		body, err := io.ReadAll(res.Body)

@@ -156,5 +156,7 @@ func (p *person) interruptMoveWhileCopying(to *testVault) {
 func (v *testVault) injectFault(fault string, match func(*http.Request) bool) {
 	p := new(faultproxy.Proxy)
 	p.SetRule(faultproxy.Rule{Fault: faultproxy.FaultByName(fault), Match: match})
-	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) { p.Handler(backend).ServeHTTP(w, r) })
+	v.intercept(func(w http.ResponseWriter, r *http.Request, backend http.Handler) {
+		p.WrapHandler(backend).ServeHTTP(w, r)
+	})
 }

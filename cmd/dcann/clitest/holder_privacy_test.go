@@ -38,7 +38,7 @@ func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
 	})
 }
 
-func TestOtherStrandsStayOpenWhenOneBecomesPrivate(t *testing.T) {
+func TestMakingOneStrandPrivateDoesNotAffectOthers(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

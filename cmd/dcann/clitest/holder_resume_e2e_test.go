@@ -45,7 +45,7 @@ func TestLargeDownloadsResumeInConstantMemory(t *testing.T) {
 
 		command := proc.Start(t, exec.Command("dcann", append(args, "--wallet", p.file("wallet"))...))
 		pid.Store(int64(command.Pid()))
-		if command.Wait() != 0 {
+		if command.WaitForExitCode() != 0 {
 			t.Fatal(command.Describe())
 		}
 

@@ -120,7 +120,7 @@ func TestRevocationSucceedsAfterGateErasesCustomer(t *testing.T) {
 		p, id := d.addHolder(v)
 		g := d.approve(p)
 
-		_, err := v.gate.Load().Customers().Erase(t.Context(), registry.ID(id))
+		_, err := v.gate.Load().CustomerManager().Erase(t.Context(), registry.ID(id))
 		d.check(err)
 		p.mustRun("grant", "revoke", string(g.name))
 		d.expectShopReads(g, "revoked")

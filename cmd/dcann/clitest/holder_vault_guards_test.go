@@ -69,7 +69,7 @@ func TestErrorForUnknownCustomerMentionsErasure(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
 		p, id := d.addHolder(v)
-		_, err := v.gate.Load().Customers().Erase(t.Context(), registry.ID(id))
+		_, err := v.gate.Load().CustomerManager().Erase(t.Context(), registry.ID(id))
 		d.check(err)
 
 		p.expectExit(program.ExitRefused, "may have erased your account", "vault", "get", "purchases/2026.json")

@@ -281,10 +281,10 @@ func (p *restartable) expect(outcome string) *restartable {
 	p.Helper()
 	want := regexp.MustCompile(`(?s)^(` + strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data)) + ")")
 	got := ""
-	err := testkit.Poll(p.Context(), waitTimeout, func() error {
+	err := testkit.PollUntilOK(p.Context(), waitTimeout, func() error {
 		select {
 		case <-p.process.Done():
-			if got = fmt.Sprintf("exit %d: %s", p.process.Wait(), p.process.CapturedOutput()); !want.MatchString(got) {
+			if got = fmt.Sprintf("exit %d: %s", p.process.WaitForExitCode(), p.process.CapturedOutput()); !want.MatchString(got) {
 				p.Errorf("%s: expected %s", got, outcome)
 			}
 		default:

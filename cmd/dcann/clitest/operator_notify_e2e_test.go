@@ -68,7 +68,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 
 	node.Signal(syscall.SIGTERM)
 	awaitMessage("STOPPING=1")
-	if code := node.Wait(); code != program.ExitOK {
+	if code := node.WaitForExitCode(); code != program.ExitOK {
 		t.Fatalf("exit code %d after SIGTERM: expected 0", code)
 	}
 

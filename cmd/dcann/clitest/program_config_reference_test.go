@@ -104,7 +104,7 @@ var wellTagged = regexp.MustCompile(
 // flagOf returns the flag name for a field of node.Config, or "" if another field of the same name shadows it.
 func flagOf(name string) string {
 	config := reflect.ValueOf(new(node.Config))
-	for _, f := range settingtag.Fields(config.Interface()) {
+	for _, f := range settingtag.TaggedFields(config.Interface()) {
 		if field := config.Elem().FieldByName(name); field.IsValid() && field.Addr().Equal(f.Value.Addr()) {
 			return f.Name
 		}

@@ -17,7 +17,7 @@ import (
 func workingCommands() map[string]*cobra.Command {
 	found := map[string]*cobra.Command{}
 	for _, c := range documentedCommands()[1:] {
-		if reflect.ValueOf(c.RunE).Pointer() != reflect.ValueOf(cli.RunGroupCommand).Pointer() {
+		if reflect.ValueOf(c.RunE).Pointer() != reflect.ValueOf(cli.ShowHelpOrRejectSubcommand).Pointer() {
 			found[strings.TrimPrefix(c.CommandPath(), "dcann ")] = c
 		}
 	}

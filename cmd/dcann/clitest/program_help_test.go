@@ -118,12 +118,12 @@ func TestHelpOmitsGlobalFlagsThatCommandIgnores(t *testing.T) {
 	}
 }
 
-// help.AddToRootCommand makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
+// help.AddHelpCommands makes list/ls and remove/rm aliases of each other, unless the group already has both commands.
 func TestAliasDoesNotShadowCommand(t *testing.T) {
 	t.Parallel()
 	group := &cobra.Command{Use: "group"}
 	group.AddCommand(&cobra.Command{Use: "list"}, &cobra.Command{Use: "ls"}, &cobra.Command{Use: "rm"})
-	help.AddToRootCommand(group)
+	help.AddHelpCommands(group)
 
 	for typed, want := range map[string]string{"list": "list", "ls": "ls", "rm": "rm", "remove": "rm"} {
 		if c, _, err := group.Find([]string{typed}); err != nil || c.Name() != want {

@@ -139,7 +139,7 @@ func pathsToWalk(t *testing.T, did string) []string {
 		}
 	}
 
-	paths := []string{"/no/such/path", "//unclean/../path", "/zone/1.root.json", "/zone/2.root.json", explorer.Path + "style.css"}
+	paths := []string{"/no/such/path", "//unclean/../path", "/zone/1.root.json", "/zone/2.root.json", explorer.URLPrefix + "style.css"}
 	values := strings.NewReplacer("{did}", "DID", ":did", "DID", "{$}", "")
 	for _, route := range routes {
 		path := routeWildcard.ReplaceAllString(values.Replace(route), "x")

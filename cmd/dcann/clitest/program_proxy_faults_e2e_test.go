@@ -142,7 +142,7 @@ func TestFailedRequestNeverCausesFalseSuccess(t *testing.T) {
 func TestStrippedHeadersNeverCauseFalseSuccess(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newProxyFixture(t, func(p *faultproxy.Proxy, gate http.Handler) string {
-			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			s := newServer(p.WrapHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
 				gate.ServeHTTP(answer, r)
 				answer.Header().Del(vault.HeaderGate)

@@ -133,7 +133,7 @@ func TestGateRunsUnderServiceManager(t *testing.T) {
 	awaitMessage("STOPPING=1")
 	_, err = sender.Write(make([]byte, 1<<20))
 	f.check(errors.Join(err, sender.Close(), <-stored))
-	if code := gate.Wait(); code != program.ExitOK {
+	if code := gate.WaitForExitCode(); code != program.ExitOK {
 		t.Errorf("exit code %d after SIGTERM: expected 0", code)
 	}
 	if _, err := os.Stat(f.file("ready")); err == nil {

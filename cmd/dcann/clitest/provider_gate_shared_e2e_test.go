@@ -18,8 +18,8 @@ import (
 func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 	endpoint := storagetest.StartS3(t)
 	database := storagetest.StartPostgres(t)(t)
-	t.Setenv("PGPASSWORD", storagetest.Password)
-	shared := []string{"--store", strings.Replace(database, ":"+storagetest.Password, "", 1), "--bucket", "s3://vault/files",
+	t.Setenv("PGPASSWORD", storagetest.ServerPassword)
+	shared := []string{"--store", strings.Replace(database, ":"+storagetest.ServerPassword, "", 1), "--bucket", "s3://vault/files",
 		"--bucket-endpoint", endpoint}
 
 	f := newGateFixture(t, "")                           // with the default data directory
@@ -60,7 +60,7 @@ func TestGateCanBeMigratedToPostgresAndS3(t *testing.T) {
 	// A restore with the sibling's journal, which lacks the revocation, pauses the grant.
 	f.expectGate(program.ExitOK, `"paused": 1`, "restore", "--data", f.file("third"), "--revocations", f.file("sibling.revocations"),
 		"-o", "json", f.file("second"))
-	if strings.Contains(f.log(), storagetest.Password) {
+	if strings.Contains(f.log(), storagetest.ServerPassword) {
 		t.Error("the gates' log contains the storage password")
 	}
 }

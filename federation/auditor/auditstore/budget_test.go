@@ -36,7 +36,7 @@ func openStores(t *testing.T, budget *MemoryBudget, countries int) (stores []*St
 		if err := s.Open(); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.LoadMap(t.Context()); err != nil {
+		if err := s.LoadMerkleMap(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		stores = append(stores, s)
@@ -62,7 +62,7 @@ func addSubject(t *testing.T, s *Store) {
 	update := must(s.BeginUpdate([]merkle.Key{key}))
 	opening, _ := update.Edit(key)
 	opening.Count = 1
-	if err := s.Commit(update, head, nil); err != nil {
+	if err := s.CommitUpdate(update, head, nil); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -154,7 +154,7 @@ func TestMemTableResizeRecoversFromDiskError(t *testing.T) {
 			}))
 			s := New(disk, "/state", new(MemoryBudget))
 			defer closeStores(t, []*Store{s})
-			if err := errors.Join(s.Open(), s.LoadMap(t.Context())); err != nil {
+			if err := errors.Join(s.Open(), s.LoadMerkleMap(t.Context())); err != nil {
 				t.Fatal(err)
 			}
 			addSubject(t, s)

@@ -21,7 +21,7 @@ type database struct {
 	fs     vfs.FS
 	dir    string
 	budget *MemoryBudget
-	disk   *pebbledisk.Disk
+	disk   *pebbledisk.DiskMonitor
 
 	pending chan error // receives the background call's result; nil if no call is running
 
@@ -135,7 +135,7 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		Logger:                quietLogger{},
 	}
 	o.Cache, o.MemTableSize = d.budget.acquire(d)
-	d.disk.Configure(o)
+	d.disk.ConfigurePebble(o)
 
 	// Disable compression, because hashes do not compress. There are no Bloom filters either, because they do not help range
 	// reads.

@@ -69,9 +69,9 @@ func (s *Store) Open() error {
 	return err
 }
 
-// LoadMap loads the top of the map into memory, and must be called before BeginUpdate. It reads one short row for each bucket. A
+// LoadMerkleMap loads the top of the map into memory, and must be called before BeginUpdate. It reads one short row for each bucket. A
 // bucket covers about eleven subjects.
-func (s *Store) LoadMap(ctx context.Context) error {
+func (s *Store) LoadMerkleMap(ctx context.Context) error {
 	if err := s.db.open(); err != nil {
 		return err
 	}

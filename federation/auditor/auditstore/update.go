@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Update holds in-memory changes to some subjects until Store.Commit writes them. To abandon an Update, just drop it.
+// Update holds in-memory changes to some subjects until Store.CommitUpdate writes them. To abandon an Update, just drop it.
 type Update struct {
 	rows   loadedRows
 	top    merkle.Map
@@ -32,7 +32,7 @@ func (s *Store) BeginUpdate(subjects []merkle.Key) (*Update, error) {
 	u := &Update{top: s.top, batch: s.db.db.NewBatch()}
 	slices.SortFunc(subjects, compareKeys)
 	for len(subjects) > 0 {
-		first, last := s.top.BucketRange(subjects[0])
+		first, last := s.top.BucketKeyRange(subjects[0])
 		rows, err := readRows(it, first, last)
 		if err != nil {
 			return nil, s.db.classify(err)
@@ -60,9 +60,9 @@ func (u *Update) Edit(subject merkle.Key) (*merkle.Opening, *audit.SubjectState)
 func (u *Update) MapRoot() (merkle.Hash, error) {
 	slices.SortFunc(u.edited, compareKeys)
 	u.edited = slices.Compact(u.edited)
-	changes := make([]merkle.Change, len(u.edited))
+	changes := make([]merkle.SubjectChange, len(u.edited))
 	for i, k := range u.edited {
-		changes[i] = merkle.Change{Key: k, Opening: u.rows.row(k).opening}
+		changes[i] = merkle.SubjectChange{Key: k, Opening: u.rows.row(k).opening}
 	}
 
 	top, err := u.top.Update(0, changes, &u.rows, u.saveBucket)
@@ -86,8 +86,8 @@ func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
 	return u.batch.Set(key, hash[:], nil)
 }
 
-// Commit writes u, the new head, and the log's new tile hashes in one batch. It does not wait for the disk.
-func (s *Store) Commit(u *Update, head LogPosition, newTileHashes []merkle.TileSegment) (err error) {
+// CommitUpdate writes u, the new head, and the log's new tile hashes in one batch. It does not wait for the disk.
+func (s *Store) CommitUpdate(u *Update, head LogPosition, newTileHashes []merkle.TileSegment) (err error) {
 	head.mapRoot, err = u.MapRoot()
 	if err != nil {
 		return err

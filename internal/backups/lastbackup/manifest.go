@@ -40,8 +40,8 @@ func OpenManifest(dataDir string) *Manifest {
 	return &Manifest{path: filepath.Join(dataDir, "backup-files")}
 }
 
-// Add appends an entry and syncs it to disk. The name must not contain whitespace.
-func (m *Manifest) Add(fileName string, size uint64) error {
+// AddFile appends an entry and syncs it to disk. The name must not contain whitespace.
+func (m *Manifest) AddFile(fileName string, size uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 

@@ -14,7 +14,7 @@ func TestManifestIsTrimmedDespiteIncompleteLine(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if err := m.Add("new", 3); err != nil {
+	if err := m.AddFile("new", 3); err != nil {
 		t.Fatal(err)
 	}
 	text, err := m.Text()

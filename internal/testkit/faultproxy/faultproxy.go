@@ -98,8 +98,8 @@ func (p *Proxy) FaultFor(r *http.Request) (_ Fault, shouldInject bool) {
 	return p.rule.Fault, shouldInject
 }
 
-// Handler puts the proxy in front of a server.
-func (p *Proxy) Handler(server http.Handler) http.Handler {
+// WrapHandler puts the proxy in front of a server.
+func (p *Proxy) WrapHandler(server http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		f, met := p.FaultFor(r)
 		if !met {

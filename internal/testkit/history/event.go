@@ -18,17 +18,17 @@ const (
 	Read                      // read the record
 )
 
-// Outcome says how a call ended.
-type Outcome uint8
+// RequestOutcome says how a call ended.
+type RequestOutcome uint8
 
 // The outcomes. A call that is known to have reached no node is not recorded.
 const (
-	OK      Outcome = iota
-	Refused         // rejected by a rule; RequestEvent.Refusal says which
-	Unknown         // no response, or an inconclusive one: a write may still take effect
+	OK      RequestOutcome = iota
+	Refused                // rejected by a rule; RequestEvent.Refusal says which
+	Unknown                // no response, or an inconclusive one: a write may still take effect
 )
 
-func (o Outcome) String() string { return [...]string{"ok", "refused", "unknown"}[o] }
+func (o RequestOutcome) String() string { return [...]string{"ok", "refused", "unknown"}[o] }
 
 // UnknownReturnTime is the RequestEvent.Return of a call whose outcome is unknown.
 const UnknownReturnTime = time.Duration(math.MaxInt64)
@@ -56,7 +56,7 @@ type RequestEvent struct {
 	// MinIndex is the index that the read waited for; 0 for none.
 	MinIndex uint64
 
-	Outcome Outcome
+	Outcome RequestOutcome
 	Refusal registry.Kind // set if the outcome is Refused
 	// Head and Seq are the values that a read returned. For a Conflict, Head is the head that the node reported.
 	Head registry.OpID

@@ -94,7 +94,7 @@ const (
 	stale   = wire.Stale
 )
 
-// Check must find exactly the listed violations in one passport's history, and WriteHTML must be able to render that history.
+// Check must find exactly the listed violations in one passport's history, and WriteHTMLPlot must be able to render that history.
 func TestViolationsInHistoryAreClassified(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
@@ -174,7 +174,7 @@ func TestViolationsInHistoryAreClassified(t *testing.T) {
 				t.Errorf("got %v, want %v", v.Violations, tc.want)
 			}
 			var page bytes.Buffer
-			if err := WriteHTML(s, time.Second, &page); err != nil || !bytes.Contains(page.Bytes(), []byte("<html")) {
+			if err := WriteHTMLPlot(s, time.Second, &page); err != nil || !bytes.Contains(page.Bytes(), []byte("<html")) {
 				t.Errorf("WriteHTML: got %v, want an HTML page", err)
 			}
 		})
@@ -247,10 +247,10 @@ func TestLedgerDetectsConflictingPositions(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			var l LogPositionChecker
-			if found := l.AddAndCheck(one); len(found) > 0 {
+			if found := l.RecordAndCheckPositions(one); len(found) > 0 {
 				t.Fatalf("first passport: got the violations %v, want none", found)
 			}
-			if found := l.AddAndCheck(&PassportHistory{ID: "two", Events: []RequestEvent{tc.other}}); len(found) != tc.want {
+			if found := l.RecordAndCheckPositions(&PassportHistory{ID: "two", Events: []RequestEvent{tc.other}}); len(found) != tc.want {
 				t.Errorf("got %v, want %d violations", found, tc.want)
 			}
 		})

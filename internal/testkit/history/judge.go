@@ -46,8 +46,8 @@ func classify(ops []porcupine.Operation, timeout time.Duration) ViolationKind {
 	return NotLinearizable
 }
 
-// WriteHTML writes an HTML page that plots a passport's calls over time, with their longest partial linearizations.
-func WriteHTML(history *PassportHistory, searchTimeout time.Duration, w io.Writer) error {
+// WriteHTMLPlot writes an HTML page that plots a passport's calls over time, with their longest partial linearizations.
+func WriteHTMLPlot(history *PassportHistory, searchTimeout time.Duration, w io.Writer) error {
 	_, info := porcupine.CheckOperationsVerbose(model, history.operations(), searchTimeout)
 	return porcupine.Visualize(model, info, w)
 }

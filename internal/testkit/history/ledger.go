@@ -13,9 +13,9 @@ type LogPositionChecker struct {
 	of map[registry.OpID]uint64
 }
 
-// AddAndCheck records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
+// RecordAndCheckPositions records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
 // one.
-func (l *LogPositionChecker) AddAndCheck(history *PassportHistory) []Violation {
+func (l *LogPositionChecker) RecordAndCheckPositions(history *PassportHistory) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}
 		l.of = map[registry.OpID]uint64{}

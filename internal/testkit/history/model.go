@@ -24,7 +24,7 @@ type (
 		op, prev byte // each is an operation number, or the constant "none"
 	}
 	out struct {
-		outcome Outcome
+		outcome RequestOutcome
 		refusal registry.Kind
 		head    byte
 		seq     uint64

@@ -86,9 +86,9 @@ func (p *Process) Signal(signal os.Signal) { _ = p.cmd.Process.Signal(signal) }
 // Done returns a channel that is closed when the process has ended. The command's ProcessState is set by then.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Wait waits for the process to exit, and returns its exit code, or -1 if a signal killed it. A process that is still running
+// WaitForExitCode waits for the process to exit, and returns its exit code, or -1 if a signal killed it. A process that is still running
 // after testkit.WaitTimeout is killed.
-func (p *Process) Wait() int {
+func (p *Process) WaitForExitCode() int {
 	select {
 	case <-p.done:
 	case <-time.After(testkit.WaitTimeout):
@@ -101,7 +101,7 @@ func (p *Process) Wait() int {
 // SignalAndWait sends a signal, and then calls Wait.
 func (p *Process) SignalAndWait(signal os.Signal) int {
 	p.Signal(signal)
-	return p.Wait()
+	return p.WaitForExitCode()
 }
 
 // awaitTimeout is only a guard against hangs. On a busy machine, an interpreter can take minutes to load a server.
@@ -122,7 +122,7 @@ func (p *Process) AwaitCondition(ctx context.Context, ready func() error) error 
 
 	var last error
 	// Try once more, in case the process became ready just before it exited.
-	if testkit.Poll(ctx, awaitTimeout, ready) != nil {
+	if testkit.PollUntilOK(ctx, awaitTimeout, ready) != nil {
 		last = ready()
 	}
 	if last != nil {

@@ -126,7 +126,7 @@ func TestLogFileIncludesOutputOfEveryRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p.Wait()
+		p.WaitForExitCode()
 		p.Close()
 	}
 

@@ -21,7 +21,7 @@ func (v Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	typ := wire.TypeJSON
 	var body []byte
 	path := r.URL.Path
-	tile, noTile := merkle.ParseTile(path[1:])
+	tile, noTile := merkle.ParseTilePath(path[1:])
 	switch {
 	case path == wire.PathCheckpoint:
 		typ = wire.TypeCheckpoint
@@ -36,14 +36,14 @@ func (v Snapshot) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		q.From, _ = strconv.ParseUint(r.FormValue(wire.ParamFrom), 10, 64)
 		q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
 		id, _ := registry.ParseID(strings.TrimSuffix(strings.TrimPrefix(path, wire.PathRecords), wire.SuffixBundle))
-		body = v.Bundle(id, q).JSON()
+		body = v.RecordBundle(id, q).JSON()
 	case noTile != nil || !tile.ExistsAtSize(v.Size):
 		WriteProblem(w, registry.NotFound)
 		return
 	case tile.Level == merkle.EntriesLevel:
 		for _, leaf := range v.Leaves[256*tile.Index:][:tile.Width] {
 			typ = wire.TypeTile
-			body = merkle.AppendEntry(body, leaf)
+			body = merkle.AppendToEntryBundle(body, leaf)
 		}
 	default:
 		typ = wire.TypeTile
@@ -60,9 +60,9 @@ func (v Snapshot) bundles(r *http.Request) []byte {
 	q.PolicyFrom, _ = strconv.ParseUint(r.FormValue(wire.ParamPolicyFrom), 10, 64)
 	body, _ := io.ReadAll(r.Body)
 	_ = wire.Decode(body, &ids) // ids stays empty if the client has disconnected
-	lines := append(v.Bundle("", q).JSON(), '\n')
+	lines := append(v.RecordBundle("", q).JSON(), '\n')
 	for _, id := range ids {
-		lines = append(lines, v.Bundle(id, q).Part()...)
+		lines = append(lines, v.RecordBundle(id, q).Part()...)
 		lines = append(lines, '\n')
 	}
 	return lines

@@ -64,8 +64,8 @@ func (r *Registry) HeadOperation(id registry.ID) *registry.Operation {
 	return r.subjects[merkle.RecordKey(string(id))].head
 }
 
-// Accredit sets an organisation's status, with a signed statement that refers to the organisation's newest operation.
-func (r *Registry) Accredit(orgID registry.ID, status registry.OrgStatus, epoch uint64) {
+// SetOrgStatus sets an organisation's status, with a signed statement that refers to the organisation's newest operation.
+func (r *Registry) SetOrgStatus(orgID registry.ID, status registry.OrgStatus, epoch uint64) {
 	t := map[registry.OrgStatus]merkle.LeafType{registry.OrgActive: merkle.TypeActive, registry.OrgSuspended: merkle.TypeSuspended,
 		registry.OrgRevoked: merkle.TypeRevoked}[status]
 	r.accredit(t, orgID, status, epoch)

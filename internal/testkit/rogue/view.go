@@ -32,8 +32,8 @@ type Snapshot struct {
 	subjects merkle.Map
 }
 
-// Seal appends a seal to the log, signs the checkpoint, and returns the resulting Snapshot.
-func (r *Registry) Seal() Snapshot {
+// SealAndSnapshot appends a seal to the log, signs the checkpoint, and returns the resulting Snapshot.
+func (r *Registry) SealAndSnapshot() Snapshot {
 	v := Snapshot{of: r.Fork(), keys: slices.SortedFunc(maps.Keys(r.subjects), compareKeys)}
 	v.subjects = Must(merkle.BuildMap(0, &rows{Snapshot: &v}, nil))
 	v.seal = proof.Seal{Root: proof.Bytes32(v.subjects.Root()), Epoch: r.TimelineNumber, Time: r.tick()}
@@ -104,8 +104,8 @@ func (v Snapshot) SealWithProof() proof.Sealed {
 	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveInclusion(v.Size-1, v))), Seal: v.seal}
 }
 
-// Bundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
-func (v Snapshot) Bundle(id registry.ID, q proof.Query) *proof.Bundle {
+// RecordBundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
+func (v Snapshot) RecordBundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
 	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
 	if id == "" {

@@ -37,8 +37,8 @@ func (s *Site) GetOrPostForm(jar http.CookieJar, address string, form url.Values
 	return string(text), res.Header.Get("Location")
 }
 
-// FormField returns the value of the named form field in an HTML page.
-func (s *Site) FormField(pageHTML, fieldName string) string {
+// FormFieldValue returns the value of the named form field in an HTML page.
+func (s *Site) FormFieldValue(pageHTML, fieldName string) string {
 	s.T.Helper()
 	m := regexp.MustCompile(`name="` + fieldName + `" value="([^"]*)"`).FindStringSubmatch(pageHTML)
 	if m == nil {
@@ -111,7 +111,7 @@ func (s *Site) StartConnector() Connector {
 		"code_challenge":        {oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())},
 	}.Encode(), nil)
 
-	_, link := s.GetOrPostForm(jar, issuer+"/wallet", url.Values{"login": {s.FormField(page, "login")}, "wallet": {"https://wallet.example/"}})
+	_, link := s.GetOrPostForm(jar, issuer+"/wallet", url.Values{"login": {s.FormFieldValue(page, "login")}, "wallet": {"https://wallet.example/"}})
 	if _, back := s.GetOrPostForm(jar, s.Run("grant approve --yes %s", link), nil); !strings.Contains(back, "code=") {
 		s.T.Fatalf("the login ends at %s, want a code", back)
 	}

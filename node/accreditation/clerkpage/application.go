@@ -91,7 +91,7 @@ func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v vie
 	v.List = d.cache.status(l)
 
 	v.row = &row{Entry: *e}
-	v.Alike = l.index.Find(e)
+	v.Alike = l.index.FindLookAlikes(e)
 	v.Check = d.checks.check(ctx, e, checkAgain)
 	return v, d.notes.fill(v.row)
 }

@@ -80,7 +80,7 @@ func sameApplication(a, b *accreditation.Entry) bool {
 func (l *listing) addLookAlikes(rows ...*row) {
 	for _, r := range rows {
 		if r.Waits != "" {
-			r.Alike = l.index.Find(&r.Entry)
+			r.Alike = l.index.FindLookAlikes(&r.Entry)
 		}
 	}
 }

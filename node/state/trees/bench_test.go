@@ -33,7 +33,7 @@ func newFilledDB(b testing.TB, subjects int) *pebble.DB {
 		}
 
 		batch := db.NewBatch()
-		t, err = t.Append(db, batch, leaves)
+		t, err = t.AppendLeaves(db, batch, leaves)
 		if err := errors.Join(err, batch.Commit(pebble.NoSync), batch.Close(), db.Flush()); err != nil {
 			b.Fatal(err)
 		}

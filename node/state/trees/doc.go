@@ -17,5 +17,5 @@
 //	lC ‖ subject 32 ‖ count 8          the chain of a strand after count leaves 32 ‖ its next leaf 82
 //
 // The trees are updated once per seal ([Trees.AppendAndSeal]), not once per log entry. While the state's cluster version is too low for
-// seals, a background task updates them with [Trees.Append].
+// seals, a background task updates them with [Trees.AppendLeaves].
 package trees

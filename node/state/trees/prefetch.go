@@ -38,7 +38,7 @@ type prefetched struct {
 func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetched, error) {
 	buckets := make([]keyRange, len(bySubject))
 	for i, leaf := range bySubject {
-		buckets[i].first, buckets[i].last = m.BucketRange(leaf.Subject())
+		buckets[i].first, buckets[i].last = m.BucketKeyRange(leaf.Subject())
 	}
 	buckets = slices.Compact(buckets)
 

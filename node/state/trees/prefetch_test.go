@@ -32,7 +32,7 @@ func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 	}
 
 	batch := db.NewBatch()
-	after, err := before.Append(db, batch, leaves)
+	after, err := before.AppendLeaves(db, batch, leaves)
 	if err := errors.Join(err, batch.Commit(pebble.NoSync), batch.Close()); err != nil {
 		t.Fatal(err)
 	}

@@ -42,13 +42,13 @@ func (t Trees) PublishedMap(r pebble.Reader, unpublishedLeaves []merkle.Leaf) (m
 	defer func() { err = errors.Join(err, rows.close()) }()
 
 	sameSubject := func(a, b merkle.Leaf) bool { return a.Subject() == b.Subject() }
-	var changes []merkle.Change
+	var changes []merkle.SubjectChange
 	for _, l := range slices.CompactFunc(sortedBySubject(unpublishedLeaves), sameSubject) {
 		_, row, err := rows.Seek(l.Subject())
 		if err != nil {
 			return m, err
 		}
-		changes = append(changes, merkle.Change{Key: l.Subject(), Opening: row.OpeningAt(t.PublishedSize)})
+		changes = append(changes, merkle.SubjectChange{Key: l.Subject(), Opening: row.OpeningAt(t.PublishedSize)})
 	}
 	return t.Map.Update(t.PublishedSize, changes, rows, nil)
 }

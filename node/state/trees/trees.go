@@ -86,9 +86,9 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// Append returns t with the given leaves appended, and adds the changed rows to the batch. The reader r must contain the rows of t, so
+// AppendLeaves returns t with the given leaves appended, and adds the changed rows to the batch. The reader r must contain the rows of t, so
 // commit each call's batch before the next call. A seal among the leaves extends the log, but does not change the map.
-func (t Trees) Append(r pebble.Reader, batch *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
+func (t Trees) AppendLeaves(r pebble.Reader, batch *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, batch, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
 		return Trees{}, err
@@ -143,8 +143,8 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 
 // changes computes the new opening of each subject in bySubject, and adds the subject's row to b. Both bySubject and the result
 // are sorted by subject.
-func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.Change, error) {
-	changes := make([]merkle.Change, 0, len(bySubject))
+func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.SubjectChange, error) {
+	changes := make([]merkle.SubjectChange, 0, len(bySubject))
 	for len(bySubject) > 0 {
 		subject := bySubject[0].Subject()
 		row := rows.row(subject)
@@ -156,7 +156,7 @@ func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Lea
 			opening = opening.AfterLeaf(bySubject[0])
 		}
 
-		changes = append(changes, merkle.Change{Key: subject, Opening: opening})
+		changes = append(changes, merkle.SubjectChange{Key: subject, Opening: opening})
 		key := append([]byte{local, spaceRow}, subject[:]...)
 		if err := b.Set(key, row.WithOpening(size, opening, t.PublishedSize), nil); err != nil {
 			return nil, err

@@ -26,8 +26,8 @@ import (
 	"github.com/dcann/dcann/resolver/explorer"
 )
 
-// Path is the URL path of the API reference.
-const Path = "/docs/"
+// URLPrefix is the URL path of the API reference.
+const URLPrefix = "/docs/"
 
 // ServerKind is the kind of server whose operations the page shows.
 type ServerKind string
@@ -71,11 +71,11 @@ func Mount(r explorer.Router, server ServerKind) {
 		"swagger-ui.css":       {typeStyle, swaggerFile("swagger-ui.css.gz")},
 	}
 	for name, f := range files {
-		r.Handle(Path+name, f.serve)
+		r.Handle(URLPrefix+name, f.serve)
 	}
 
-	r.Handle(strings.TrimSuffix(Path, "/"), func(w http.ResponseWriter, _ *http.Request) error {
-		w.Header().Set("Location", strings.TrimPrefix(Path, "/"))
+	r.Handle(strings.TrimSuffix(URLPrefix, "/"), func(w http.ResponseWriter, _ *http.Request) error {
+		w.Header().Set("Location", strings.TrimPrefix(URLPrefix, "/"))
 		w.WriteHeader(http.StatusFound)
 		return nil
 	})

@@ -18,13 +18,13 @@ func (r routes) Handle(path string, handle func(http.ResponseWriter, *http.Reque
 // get requests one of the page's files. header holds alternating header names and values.
 func (r routes) get(t *testing.T, name string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
-	request := httptest.NewRequest(http.MethodGet, Path+name, nil)
+	request := httptest.NewRequest(http.MethodGet, URLPrefix+name, nil)
 	for i := 0; i < len(header); i += 2 {
 		request.Header.Set(header[i], header[i+1])
 	}
 
 	w := httptest.NewRecorder()
-	if err := r[Path+name](w, request); err != nil {
+	if err := r[URLPrefix+name](w, request); err != nil {
 		t.Fatal(err)
 	}
 	return w

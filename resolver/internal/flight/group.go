@@ -39,8 +39,8 @@ func (g *Group[T]) JoinOrStart(name string, f *Flight[T]) *Flight[T] {
 	return f
 }
 
-// Len returns the number of running flights.
-func (g *Group[T]) Len() int {
+// RunningCount returns the number of running flights.
+func (g *Group[T]) RunningCount() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.running)

@@ -20,8 +20,8 @@ func fingerprintOf(log merkle.Log, last merkle.Leaf) LogFingerprint {
 	return math.MinInt64 | LogFingerprint(binary.BigEndian.Uint32(root[:]))<<32 | LogFingerprint(uint32(last.Time()/1000))
 }
 
-// UnixSeconds returns the time of the last leaf, in Unix seconds.
-func (f LogFingerprint) UnixSeconds() int64 {
+// LastLeafUnixSeconds returns the time of the last leaf, in Unix seconds.
+func (f LogFingerprint) LastLeafUnixSeconds() int64 {
 	if f >= 0 {
 		return int64(f) / 1000
 	}
@@ -36,6 +36,6 @@ func (f LogFingerprint) Matches(known LogFingerprint) bool {
 
 	// f comes from a cursor in the old format, and holds the time of a proof. A proof's time is either the time of the last leaf,
 	// or the slightly earlier time of a witness.
-	later := known.UnixSeconds() - f.UnixSeconds()
+	later := known.LastLeafUnixSeconds() - f.LastLeafUnixSeconds()
 	return later == 0 || later == 1
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// LastChangeTable records the last change to each subject within a contiguous range of one log. One goroutine may call Add while
+// LastChangeTable records the last change to each subject within a contiguous range of one log. One goroutine may call AddRange while
 // others read.
 type LastChangeTable struct {
 	capacity int64
@@ -78,17 +78,17 @@ func (t *LastChangeTable) Fingerprint(logSize int64) (_ LogFingerprint, covered 
 	return t.leaves[logSize-1-t.from].fingerprint, true
 }
 
-// OldestKeptPosition returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
-func (t *LastChangeTable) OldestKeptPosition() int64 {
+// FirstLeafWorthReading returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
+func (t *LastChangeTable) FirstLeafWorthReading() int64 {
 	return max(0, t.SummarizeChanges().To-t.capacity*3/4)
 }
 
-// Add extends the table at either end. If r neither overlaps nor adjoins the table's range, Add replaces the table's content with
+// AddRange extends the table at either end. If r neither overlaps nor adjoins the table's range, AddRange replaces the table's content with
 // r.
-func (t *LastChangeTable) Add(r VerifiedRange) {
+func (t *LastChangeTable) AddRange(r VerifiedRange) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {
-		t.forgetBefore(t.OldestKeptPosition())
+		t.forgetBefore(t.FirstLeafWorthReading())
 	}
 }
 

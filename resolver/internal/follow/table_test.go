@@ -45,11 +45,11 @@ func TestTableAgreesWithLinearScan(t *testing.T) {
 	for span := table.SummarizeChanges(); span.To < 480; {
 		switch step := random.Int64N(20); {
 		case step == 0:
-			table.Add(rangeOf(t, leaves, span.To+3, span.To+5))
+			table.AddRange(rangeOf(t, leaves, span.To+3, span.To+5))
 		case step < 5:
-			table.Add(rangeOf(t, leaves, max(0, span.From-step), span.From))
+			table.AddRange(rangeOf(t, leaves, max(0, span.From-step), span.From))
 		default:
-			table.Add(rangeOf(t, leaves, span.To, span.To+step/2))
+			table.AddRange(rangeOf(t, leaves, span.To, span.To+step/2))
 		}
 		span = table.SummarizeChanges()
 		if len(table.changes) > capacity {

@@ -25,18 +25,18 @@ type MoveHistory struct {
 
 func (a MoveHistory) purged() bool { return a.Head == "" }
 
-// Continuity describes whether a passport's history continues the history that a source registry closed.
-type Continuity int
+// HistoryContinuity describes whether a passport's history continues the history that a source registry closed.
+type HistoryContinuity int
 
 // The results of MoveHistory.ContinuityWith.
 const (
-	Continues          Continuity = iota
-	DifferentMoveStage            // the histories show different stages of the move: one country may be lagging
+	Continues          HistoryContinuity = iota
+	DifferentMoveStage                   // the histories show different stages of the move: one country may be lagging
 	Contradicts
 )
 
 // ContinuityWith compares this history with a source registry's copy, which ends when the passport left that registry.
-func (a MoveHistory) ContinuityWith(source MoveHistory) Continuity {
+func (a MoveHistory) ContinuityWith(source MoveHistory) HistoryContinuity {
 	carried := a.Openings[source.Country]     // the source's part of the history, according to the new country
 	closed := source.Openings[source.Country] // the source's part of the history, according to the source itself
 

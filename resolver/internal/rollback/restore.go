@@ -106,8 +106,8 @@ func IsMarkApplicable(mark repair.Mark, proofTimeline uint64) bool {
 	return mark.TimelineNumber < proofTimeline || mark.IsForDestinationCountry()
 }
 
-// NeedsMark reports whether the resolver must store a repair.Mark for a proved record.
-func NeedsMark(record *proof.Subject) bool {
+// MustStoreMark reports whether the resolver must store a repair.Mark for a proved record.
+func MustStoreMark(record *proof.Subject) bool {
 	// If a record has only its create operation, a restore either keeps the record or loses all of it. The high-water mark
 	// already detects such a loss.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0

@@ -89,15 +89,15 @@ func (o outage) prolonged(cause error, began, now time.Time) outage {
 	return outage{cause: cause, since: o.since, from: now, until: now.Add(max(pause, MinBackoff))}
 }
 
-// IsClosed reports whether the breaker admits fetches freely.
-func (b *Breaker) IsClosed() bool {
+// AdmitsAllFetches reports whether the breaker admits fetches freely.
+func (b *Breaker) AdmitsAllFetches() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.unreached) < BreakerThreshold
 }
 
-// IsOpen reports whether the breaker rejects all fetches now.
-func (b *Breaker) IsOpen() bool {
+// RejectsAllFetches reports whether the breaker rejects all fetches now.
+func (b *Breaker) RejectsAllFetches() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.country.pausedAt(b.now())

@@ -51,18 +51,18 @@ func (c *CountryState) HedgeCounts() (duplicateRequests, parallelAttempts uint64
 	return c.hedges.hedges(), c.attempts.hedges()
 }
 
-// WithIdleTimeout returns a context that is cancelled once all these nodes have been silent for the given duration.
-func (c *CountryState) WithIdleTimeout(ctx context.Context, maxSilence time.Duration, nodeURLs ...string) (_ context.Context, stop func()) {
-	all := make([]*stall.Activity, len(nodeURLs))
+// CancelWhenNodesSilent returns a context that is cancelled once all these nodes have been silent for the given duration.
+func (c *CountryState) CancelWhenNodesSilent(ctx context.Context, maxSilence time.Duration, nodeURLs ...string) (_ context.Context, stop func()) {
+	all := make([]*stall.PeerActivity, len(nodeURLs))
 	for i, url := range nodeURLs {
 		all[i] = &c.Node(url).activity
 	}
-	return stall.WithIdleTimeout(ctx, maxSilence, all...)
+	return stall.CancelWhenPeersIdle(ctx, maxSilence, all...)
 }
 
-// ProbeIdleTime reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
+// SilenceDuringProbe reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
 // during the probe.
-func (c *CountryState) ProbeIdleTime(configID any, nodeURLs []string) (idle time.Duration, running bool) {
+func (c *CountryState) SilenceDuringProbe(configID any, nodeURLs []string) (idle time.Duration, running bool) {
 	idle, running = c.Breaker.probeAge(configID)
 	if !running {
 		return 0, false

@@ -19,7 +19,7 @@ import (
 // httpCall sends a request once, reads the whole response, and records its progress.
 type httpCall struct {
 	sender   HedgingTransport
-	activity *stall.Activity // shared by the original request and its hedges
+	activity *stall.PeerActivity // shared by the original request and its hedges
 	isHedge  bool
 	sent     time.Time
 	cancel   context.CancelFunc

@@ -25,9 +25,9 @@ type idleState struct {
 //
 // After a request has timed out, the node's measured response times cannot be trusted. One request at a time then gets the
 // longest timeout, to measure the node again. The other requests keep the normal timeout.
-func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.Activity) (_ context.Context, stop func()) {
+func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request *stall.PeerActivity) (_ context.Context, stop func()) {
 	limit, measures := n.takeIdleLimit(least)
-	ctx, stopTimer := stall.WithIdleTimeout(ctx, limit, request, &n.activity)
+	ctx, stopTimer := stall.CancelWhenPeersIdle(ctx, limit, request, &n.activity)
 
 	return ctx, func() {
 		stopTimer()

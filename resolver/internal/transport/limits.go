@@ -35,9 +35,9 @@ func newLimits() *FetchLimiter {
 	return &FetchLimiter{slots: make(chan struct{}, MaxRunning), long: make(chan struct{}, 1)}
 }
 
-// Enqueue counts a fetch against MaxQueued until the returned function is called. It returns ErrQueueFull if the limit is
+// JoinQueue counts a fetch against MaxQueued until the returned function is called. It returns ErrQueueFull if the limit is
 // reached.
-func (l *FetchLimiter) Enqueue() (leave func(), _ error) {
+func (l *FetchLimiter) JoinQueue() (leave func(), _ error) {
 	if !addWithin(&l.queued, MaxQueued) {
 		return nil, ErrQueueFull
 	}

@@ -31,7 +31,7 @@ const (
 // Node is the transport state of one node URL, which may be a load balancer in front of several machines.
 type Node struct {
 	country  *CountryState
-	activity stall.Activity
+	activity stall.PeerActivity
 
 	mu         sync.Mutex
 	all        flow

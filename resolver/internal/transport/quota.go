@@ -83,8 +83,8 @@ func (n *Node) IsRateLimited() bool {
 	return time.Since(n.refusal.at) < min(n.refusal.retryAfter, MaxBackoff)+limitMemory
 }
 
-// IsThrottled reports whether any of these nodes is serving some requests while its rate limit rejects others.
-func (c *CountryState) IsThrottled(nodeURLs []string) bool {
+// IsAnyNodeThrottling reports whether any of these nodes is serving some requests while its rate limit rejects others.
+func (c *CountryState) IsAnyNodeThrottling(nodeURLs []string) bool {
 	return slices.ContainsFunc(nodeURLs, func(url string) bool {
 		n := c.Node(url)
 		return n.IsRateLimited() && n.hasJustResponded()
@@ -136,7 +136,7 @@ func (n *Node) awaitRetry(ctx context.Context, after refusal) bool {
 
 	// Sleep in short steps, so that the fetch releases its slot soon after its callers give up.
 	for ; wait > 0; wait -= checkEvery {
-		if flight.IsAbandoned(ctx) || !timeutil.Sleep(ctx, min(wait, checkEvery)) {
+		if flight.HaveAllCallersLeft(ctx) || !timeutil.Sleep(ctx, min(wait, checkEvery)) {
 			return false
 		}
 	}

@@ -50,7 +50,7 @@ func (b *retryBudget) await(ctx context.Context) bool {
 	wake := b.join()
 	defer b.leave(wake)
 
-	for !flight.IsAbandoned(ctx) {
+	for !flight.HaveAllCallersLeft(ctx) {
 		if b.take(wake) {
 			return true
 		}

@@ -55,7 +55,7 @@ func (s HedgingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 type exchange struct {
 	sender   HedgingTransport
 	request  *http.Request
-	activity stall.Activity // progress of this request only, such as connection setup
+	activity stall.PeerActivity // progress of this request only, such as connection setup
 	ended    chan *httpCall
 
 	original *httpCall

@@ -44,8 +44,8 @@ func (f Facts) Status() string { return f["status"] }
 // unknown is the value of a fact that cannot be determined during an outage.
 const unknown = "?"
 
-// FactsOfError returns the facts that a lookup error implies, or nil if the error says nothing about the record.
-func FactsOfError(refusal *registry.Error) Facts {
+// FactsOfLookupError returns the facts that a lookup error implies, or nil if the error says nothing about the record.
+func FactsOfLookupError(refusal *registry.Error) Facts {
 	switch refusal.Kind {
 	case registry.NotFound, registry.Gone:
 		return Facts{"status": string(refusal.Kind)}

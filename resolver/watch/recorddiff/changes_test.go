@@ -34,7 +34,7 @@ func withheld(why registry.Withheld) func(*wire.Record) {
 // Compare reports the differences between successive lookup results for a passport. An unreachable provider is not a change. A
 // new operation is itself reported only if there is no other visible change.
 func TestDifferencesBetweenLookupResultsAreReported(t *testing.T) {
-	refused := func(kind registry.Kind) Facts { return FactsOfError(&registry.Error{Kind: kind, Country: "xb"}) }
+	refused := func(kind registry.Kind) Facts { return FactsOfLookupError(&registry.Error{Kind: kind, Country: "xb"}) }
 	operation := func(r *wire.Record) { r.Seq, r.Head = 1, "i" }
 	moved := func(r *wire.Record) { r.Strands[0].Endpoint[0] = "https://b/" }
 	noStrand := func(r *wire.Record) { r.Strands = nil }
@@ -128,7 +128,7 @@ func TestDifferencesBetweenLookupResultsAreReported(t *testing.T) {
 // A failed or stale lookup says nothing about a passport, so "dcann watch" must not report it as a change.
 func TestOutageIsNotReportedAsChange(t *testing.T) {
 	for _, kind := range []registry.Kind{registry.Unavailable, registry.Stale, registry.Unverifiable, registry.Internal, registry.Quota} {
-		if facts := FactsOfError(&registry.Error{Kind: kind}); facts != nil {
+		if facts := FactsOfLookupError(&registry.Error{Kind: kind}); facts != nil {
 			t.Errorf("%s: %v: expected no facts", kind, facts)
 		}
 	}

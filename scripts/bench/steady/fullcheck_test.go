@@ -39,7 +39,7 @@ func BenchmarkFullCheck(b *testing.B) {
 	check.Go(func() error {
 		defer done.Store(true)
 		began := time.Now()
-		out, err := node.RunCommand("cluster", "check", "--full", "-o", "json", "--admin", "unix:"+node.Path("data/admin.sock"))
+		out, err := node.RunDcann("cluster", "check", "--full", "-o", "json", "--admin", "unix:"+node.FilePath("data/admin.sock"))
 		took = time.Since(began)
 		if err != nil {
 			return err
@@ -48,7 +48,7 @@ func BenchmarkFullCheck(b *testing.B) {
 	})
 
 	p99 := func() float64 {
-		return rogue.Must(node.Bench("resolve", "--ids", node.Path("ids"), "--rate", 500, "--duration", "5s")).P99Micros / 1000
+		return rogue.Must(node.RunDcannBench("resolve", "--ids", node.FilePath("ids"), "--rate", 500, "--duration", "5s")).P99Micros / 1000
 	}
 	during := []float64{p99()}
 	for !done.Load() {
@@ -85,6 +85,6 @@ func fillWithChangedPassports(node *measure.Node, size int) {
 	rogue.Must(0, node.SubmitAll(size-1, change))
 	rogue.Must(0, node.SubmitAll(1, func(int) []byte { return change(size - 1) }))
 
-	rogue.Must(0, os.WriteFile(node.Path("ids"), []byte(strings.Join(ids, "\n")+"\n"), 0o600))
-	rogue.Must(node.RunCommand("prove", "--retry", "1m", ids[size-1]))
+	rogue.Must(0, os.WriteFile(node.FilePath("ids"), []byte(strings.Join(ids, "\n")+"\n"), 0o600))
+	rogue.Must(node.RunDcann("prove", "--retry", "1m", ids[size-1]))
 }

@@ -98,7 +98,7 @@ func (r *run) creates() error {
 	if err != nil {
 		return err
 	}
-	stateBytes, err := r.node.StateBytes()
+	stateBytes, err := r.node.StateSizeOnDisk()
 	if err != nil {
 		return err
 	}

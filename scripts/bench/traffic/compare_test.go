@@ -27,7 +27,7 @@ func (r *run) compare() (err error) {
 	if min(r.node.MemoryMiB, other.MemoryMiB) != *memoryMiB {
 		return errors.New("the nodes' memory cannot be limited: run this as root, or without a limit")
 	}
-	r.otherGrown, err = population.Load(other.Path("population"))
+	r.otherGrown, err = population.Load(other.FilePath("population"))
 	if err != nil {
 		return err
 	}

@@ -33,7 +33,7 @@ func passInterval(stateBytes int64) time.Duration {
 // erasure reports how many bytes one pass of the erasure scrub writes, and the size of the pass's largest compaction. The node
 // runs the scrub without the usual pauses, which would last for hours.
 func (r *run) erasure() error {
-	stateBytes, err := r.node.StateBytes()
+	stateBytes, err := r.node.StateSizeOnDisk()
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (r *run) removeStrands() error {
 
 // scrubNow runs an erasure scrub, and checks that no erasure is pending afterwards.
 func (r *run) scrubNow() error {
-	admin := adminrpc.Client{Server: "node", Address: "unix:" + r.node.Path("data/admin.sock")}
+	admin := adminrpc.Client{Server: "node", Address: "unix:" + r.node.FilePath("data/admin.sock")}
 	if err := admin.Call(context.Background(), http.MethodPost, wire.PathScrub, nil, nil); err != nil {
 		return err
 	}

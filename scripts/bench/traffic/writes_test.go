@@ -14,7 +14,7 @@ func (r *run) singleWrites() error {
 		return fmt.Errorf("%d grown passports are too few for this duration: raise -n, or lower -d", r.grown.Size)
 	}
 
-	c, err := r.node.MeasureCost(count, func() error {
+	c, err := r.node.MeasureWriteCost(count, func() error {
 		return r.node.SubmitAtRate(count, writeRate, func(i int) []byte { return r.grown.Passport(i).NewReplaceGrantKeyOperation() })
 	})
 	if err != nil {
@@ -55,6 +55,6 @@ func (r *run) growth() error {
 // compactedBytes stops the node, and returns the size of its state after a full compaction.
 func (r *run) compactedBytes() (float64, error) {
 	r.node.Process.Shutdown()
-	result, err := r.node.Bench("store", "--data", r.node.Path("data"), "--compact")
+	result, err := r.node.RunDcannBench("store", "--data", r.node.FilePath("data"), "--compact")
 	return result.Bytes, err
 }

@@ -37,13 +37,13 @@ func (t *trial) playBusy(ctx context.Context) error {
 	}
 	work.Go(func() {
 		for busy.Err() == nil { // an election can abort the command, which resumes its work when it is run again
-			out, _ := t.fleet.RunCommand(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
+			out, _ := t.fleet.RunDcann(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
 				"--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
 			t.log.Info("fill", "output", out)
 		}
 	})
 
-	if err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("dcann bench fill makes passports", func() bool {
+	if err := testkit.PollUntilOK(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("dcann bench fill makes passports", func() bool {
 		ids, err := os.Stat(t.filled())
 		return err == nil && ids.Size() > 0
 	})); err != nil {
@@ -72,9 +72,9 @@ func (t *trial) filled() string { return t.site.Path("filled.txt") }
 // handovers returns how often each voter has handed over leadership because it was unhealthy.
 func (t *trial) handovers(ctx context.Context) (map[string]float64, error) {
 	counts := map[string]float64{}
-	return counts, testkit.Poll(ctx, unhealthyTimeout, func() (err error) {
+	return counts, testkit.PollUntilOK(ctx, unhealthyTimeout, func() (err error) {
 		for _, n := range t.fleet.VoterNodes() {
-			if counts[n.Name], err = n.Metric(ctx, "dcann_fitness_handovers_total"); err != nil {
+			if counts[n.Name], err = n.ReadMetric(ctx, "dcann_fitness_handovers_total"); err != nil {
 				return err
 			}
 		}

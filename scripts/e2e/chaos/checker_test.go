@@ -54,7 +54,7 @@ func (c *checker) judge(s *history.PassportHistory) {
 
 	c.mu.Lock()
 	c.subjects = append(c.subjects, s)
-	found := append(v.Violations, c.ledger.AddAndCheck(s)...)
+	found := append(v.Violations, c.ledger.RecordAndCheckPositions(s)...)
 	if v.Undecided {
 		c.undecided++
 	}

@@ -119,21 +119,21 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 // to accept and prove a write. It returns an error if either wait times out.
 func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
-	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a fit node leads", func() bool {
-		leader, _ := t.fleet.Leader(ctx)
+	err := testkit.PollUntilOK(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a fit node leads", func() bool {
+		leader, _ := t.fleet.LeaderAndTerm(ctx)
 		return s.MayLead || leader != nil && leader != unhealthy
 	}))
 	if err != nil {
 		return err
 	}
 	since := time.Now()
-	return testkit.Poll(ctx, unhealthyTimeout, func() error { return p.servedSince(since) })
+	return testkit.PollUntilOK(ctx, unhealthyTimeout, func() error { return p.servedSince(since) })
 }
 
 func (t *trial) patient(ctx context.Context, leads bool) (nemesis.TargetVoter, error) {
 	p := nemesis.TargetVoter{Fleet: t.fleet, Leads: leads}
-	err := testkit.Poll(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a leader", func() bool {
-		p.Node, _ = t.fleet.Leader(ctx)
+	err := testkit.PollUntilOK(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a leader", func() bool {
+		p.Node, _ = t.fleet.LeaderAndTerm(ctx)
 		return p.Node != nil
 	}))
 	voters := t.fleet.VoterNodes()
@@ -158,7 +158,7 @@ func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err
 	if p.client, err = client.New(urls, client.Options{Transport: direct.Transport}); err != nil {
 		return nil, err
 	}
-	return p, testkit.Poll(ctx, unhealthyTimeout, func() (err error) {
+	return p, testkit.PollUntilOK(ctx, unhealthyTimeout, func() (err error) {
 		p.trust, err = trustOf(ctx, p.client)
 		return err
 	})

@@ -22,7 +22,7 @@ func (t *trial) report() error {
 	violations, subjects, undecided := t.checker.found()
 	counts := t.load.Stats()
 	acknowledged := t.checker.acknowledged()
-	done := t.nemesis.InjectedCounts()
+	done := t.nemesis.InjectedFaultCounts()
 
 	w := tabwriter.NewWriter(t.out, 0, 0, 2, ' ', 0)
 	row := func(what string, format string, args ...any) {
@@ -40,7 +40,7 @@ func (t *trial) report() error {
 		row("faults", "%d", faults)
 	}
 	for _, n := range t.fleet.Nodes() {
-		for how, times := range n.UnexpectedExits() {
+		for how, times := range n.UnexpectedExitCounts() {
 			row("ended by itself: "+n.Name, "%d, %s", times, how)
 		}
 	}
@@ -77,7 +77,7 @@ func (t *trial) report() error {
 func (t *trial) judge() {
 	t.site.T.Helper()
 	violations, subjects, undecided := t.checker.found()
-	t.site.Must(t.verdict(len(violations), t.checker.acknowledged(), subjects, undecided, t.nemesis.InjectedCounts()))
+	t.site.Must(t.verdict(len(violations), t.checker.acknowledged(), subjects, undecided, t.nemesis.InjectedFaultCounts()))
 }
 
 // wanted returns the kinds of faults that this run must inject.
@@ -169,5 +169,5 @@ func keepHistory(dir string, n int, s *history.PassportHistory) error {
 	for _, e := range s.Events {
 		fmt.Fprintln(list, e)
 	}
-	return history.WriteHTML(s, checkTimeout, page)
+	return history.WriteHTMLPlot(s, checkTimeout, page)
 }

@@ -96,7 +96,7 @@ func (t *trial) bootstrap(ctx context.Context) error {
 	}
 
 	for {
-		if leader, _ := t.fleet.Leader(ctx); leader != nil {
+		if leader, _ := t.fleet.LeaderAndTerm(ctx); leader != nil {
 			break
 		}
 		if !timeutil.Sleep(ctx, 50*time.Millisecond) {
@@ -181,7 +181,7 @@ func (t *trial) awaitEnoughFaults(ctx context.Context) {
 			return
 		}
 		t.nemesis.SetMaxFaultsPerKind(t.minFaults)
-		done := t.nemesis.InjectedCounts()
+		done := t.nemesis.InjectedFaultCounts()
 		if !slices.ContainsFunc(t.wanted(), func(k nemesis.Kind) bool { return done[k] < t.minFaults }) {
 			return
 		}

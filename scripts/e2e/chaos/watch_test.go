@@ -29,7 +29,7 @@ func (t *trial) watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-look:
-			leader, term := t.fleet.Leader(ctx)
+			leader, term := t.fleet.LeaderAndTerm(ctx)
 			t.watched.mu.Lock()
 			if leader != nil && term > t.watched.term {
 				if t.watched.term > 0 {
@@ -48,7 +48,7 @@ func (t *trial) progress() string {
 	counts := t.load.Stats()
 	violations, subjects, _ := t.checker.found()
 	faults := 0
-	for _, n := range t.nemesis.InjectedCounts() {
+	for _, n := range t.nemesis.InjectedFaultCounts() {
 		faults += n
 	}
 	return fmt.Sprintf("%8v  %d writes acknowledged, %d passports judged, %d faults, %d leaders, %d violations",

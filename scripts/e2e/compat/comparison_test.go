@@ -65,7 +65,7 @@ func TestUpgradeStepsMustQuoteRemovedItemExactly(t *testing.T) {
 	}
 }
 
-func TestRemovalMustBeNamedInNewestUpgradeSteps(t *testing.T) {
+func TestRemovedFeatureMustBeInChangelog(t *testing.T) {
 	t.Parallel()
 	const entry = "- Remove `dcann gate upgrade`.\n"
 	for name, changelog := range map[string]string{

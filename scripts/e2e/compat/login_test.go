@@ -36,7 +36,7 @@ func (u *scriptRunner) withLogin(ctx context.Context, account string, args []str
 	if err := logIn(strings.ReplaceAll(note[1], `\u0026`, "&"), account); err != nil {
 		return "", err
 	}
-	if p.Wait() != 0 {
+	if p.WaitForExitCode() != 0 {
 		return "", errors.New(p.Describe())
 	}
 	return stdout.String(), nil

@@ -112,7 +112,7 @@ func (u *scriptRunner) run(script string) {
 		ctx, cancel := context.WithTimeout(u.t.Context(), stepTimeout)
 		shown, err := u.step(ctx, verb, rest)
 		if err != nil && eventually {
-			err = testkit.Poll(ctx, stepTimeout/2, func() (err error) {
+			err = testkit.PollUntilOK(ctx, stepTimeout/2, func() (err error) {
 				shown, err = u.step(ctx, verb, rest)
 				return err
 			})

@@ -35,7 +35,7 @@ var buildRelease = sync.OnceValues(func() (string, error) {
 		return filepath.Abs(*releaseDir)
 	}
 
-	dir := filepath.Join(e2e.SharedDir(), "release")
+	dir := filepath.Join(e2e.SuiteTempDir(), "release")
 	_, err := proc.ExecOutput(context.Background(), exec.Command("scripts/release.sh", "--out", dir, "linux/"+runtime.GOARCH))
 	return dir, err
 })

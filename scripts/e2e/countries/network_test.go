@@ -68,7 +68,7 @@ func withNetwork(t testing.TB, netns bool, play func(*network)) {
 
 // until retries the callback until it succeeds.
 func (n *network) until(what string, try func() error) {
-	if err := testkit.Poll(n.Ctx, 3*time.Minute, try); err != nil {
+	if err := testkit.PollUntilOK(n.Ctx, 3*time.Minute, try); err != nil {
 		n.Must(fmt.Errorf("%s: %w", what, err))
 	}
 }

@@ -52,7 +52,7 @@ type bucket struct {
 
 func (r *run) bucket(prefix string) bucket {
 	client, err := minio.New(strings.TrimPrefix(r.s3, "http://"),
-		&minio.Options{Creds: credentials.NewStaticV4("gate", storagetest.Password, "")})
+		&minio.Options{Creds: credentials.NewStaticV4("gate", storagetest.ServerPassword, "")})
 	r.must(err)
 	return bucket{client, prefix + "/"}
 }

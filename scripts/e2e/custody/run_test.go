@@ -47,7 +47,9 @@ func (r *run) must(err error) {
 }
 
 // await retries the callback until it succeeds.
-func (r *run) await(try func() error) { r.must(testkit.Poll(r.t.Context(), testkit.WaitTimeout, try)) }
+func (r *run) await(try func() error) {
+	r.must(testkit.PollUntilOK(r.t.Context(), testkit.WaitTimeout, try))
+}
 
 func (r *run) path(parts ...string) string { return r.site.Path(filepath.Join(parts...)) }
 

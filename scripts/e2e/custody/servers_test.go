@@ -47,7 +47,7 @@ func newRun(t *testing.T, program, bucket string) *run {
 	s := sitetest.NewWithDefaultSettings(t, program)
 	s.EnableLogFiles()
 	s.Env = append(s.Env, "DCANN_WALLET="+s.Path("operator"), "DCANN_ALLOW_PRIVATE=true",
-		"AWS_ENDPOINT_URL="+bucket, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
+		"AWS_ENDPOINT_URL="+bucket, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.ServerPassword)
 	return &run{t: t, site: s, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
 }
 

@@ -31,10 +31,10 @@ func changedPassword(t *testing.T) fault {
 	database := storagetest.StartPostgres(t)(t)
 	s := newSite(t)
 	s.startRegistry()
-	s.WriteFile("pgpass", "*:*:*:gate:"+storagetest.Password)
+	s.WriteFile("pgpass", "*:*:*:gate:"+storagetest.ServerPassword)
 	s.Env = append(s.Env, "PGPASSFILE="+s.Path("pgpass"))
 
-	f := s.startGate("--store " + strings.Replace(database, ":"+storagetest.Password, "", 1))
+	f := s.startGate("--store " + strings.Replace(database, ":"+storagetest.ServerPassword, "", 1))
 	f.inject = func() {
 		storagetest.Must(t, storagetest.ExecSQL(t.Context(), database, `begin; alter role gate password '`+next+`'; commit;
 			select pg_terminate_backend(pid) from pg_stat_activity where usename = 'gate' and pid <> pg_backend_pid()`))
@@ -52,12 +52,12 @@ func wrongBucketKey(t *testing.T) fault {
 	install := func(key string) {
 		s.WriteFile("credentials", "[default]\naws_access_key_id = gate\naws_secret_access_key = "+key)
 	}
-	install(storagetest.Password)
+	install(storagetest.ServerPassword)
 	s.Env = append(s.Env, "AWS_SHARED_CREDENTIALS_FILE="+s.Path("credentials"))
 
 	f := s.startGate("--bucket s3://vault --bucket-endpoint " + endpoint)
 	f.inject = func() { install("a-mistyped-key") }
 	f.cause = `the bucket is unavailable.*keys are wrong`
-	f.repair = func() { install(storagetest.Password) }
+	f.repair = func() { install(storagetest.ServerPassword) }
 	return f
 }

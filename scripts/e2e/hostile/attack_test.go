@@ -105,7 +105,7 @@ func (a *attackers) stop() (done attackReport, err error) {
 	_ = a.input.Close() // already closed if the process has ended
 	// At idle priority, the process may take longer to exit than the Wait method allows. Wait without a timeout first.
 	<-a.process.Done()
-	if a.process.Wait() != 0 {
+	if a.process.WaitForExitCode() != 0 {
 		return done, errors.New(a.process.Describe())
 	}
 	return done, json.Unmarshal(a.output.Bytes(), &done)

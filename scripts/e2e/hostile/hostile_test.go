@@ -82,7 +82,7 @@ func TestHonestClientIsServedDuringAttack(t *testing.T) {
 	alone, err := h.measure(ctx, *calm, t.Logf)
 	s.Must(err)
 
-	_, before := f.Leader(ctx)
+	_, before := f.LeaderAndTerm(ctx)
 	t.Logf("beside %d hostile clients from %d addresses, for %v", *clients, *addresses, *duration)
 	attackers, err := startAttack(ctx, f, ids, chosen)
 	s.Must(err)
@@ -90,7 +90,7 @@ func TestHonestClientIsServedDuringAttack(t *testing.T) {
 	done, failure := attackers.stop()
 	s.Must(errors.Join(err, failure))
 
-	_, after := f.Leader(ctx)
+	_, after := f.LeaderAndTerm(ctx)
 	s.Must(report(t.Output(), f, done, alone, beside, after-before))
 }
 
@@ -138,7 +138,7 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 	}
 
 	for _, n := range f.VoterNodes() {
-		for !n.Ready(ctx) {
+		for !n.IsReady(ctx) {
 			if !timeutil.Sleep(ctx, 50*time.Millisecond) {
 				return nil, nil, fmt.Errorf("%s is not ready after %v: see %s", n.Name, startTimeout, n.LogFile())
 			}
@@ -176,7 +176,7 @@ func report(out io.Writer, f *fleet.Fleet, done attackReport, alone, beside figu
 		if most > *memory<<20 {
 			bad("%s took %d MiB of memory: expected at most %d", n.Name, most>>20, *memory)
 		}
-		if ends := n.UnexpectedExits(); len(ends) > 0 {
+		if ends := n.UnexpectedExitCounts(); len(ends) > 0 {
 			bad("%s ended by itself: %v", n.Name, ends)
 		}
 	}

@@ -103,7 +103,7 @@ var installedModules = sync.OnceValues(func() (string, error) {
 		npm ci --prefer-offline --no-audit --no-fund --loglevel=error`
 	ctx, cancel := context.WithTimeout(context.Background(), e2e.Timeout)
 	defer cancel()
-	dir := filepath.Join(e2e.SharedDir(), "interop")
+	dir := filepath.Join(e2e.SuiteTempDir(), "interop")
 	_, err := proc.ExecOutput(ctx, e2e.Command("", nil, "bash", "-euo", "pipefail", "-c", install, "bash", dir))
 	return dir, err
 })

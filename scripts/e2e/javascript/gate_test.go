@@ -71,10 +71,10 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	})
 
 	var proxy faultproxy.Proxy
-	vault.SetHandler(proxy.Handler(vault.Gate))
+	vault.SetHandler(proxy.WrapHandler(vault.Gate))
 	node, _ := e2e.StartNode(t)
 	front := http.NewServeMux()
-	toNode := proxy.Handler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
+	toNode := proxy.WrapHandler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
 	front.HandleFunc("/", func(response http.ResponseWriter, r *http.Request) {
 		// Buffer the request body, because the HTTP server closes the body when the response begins. If the reverse proxy were
 		// still reading the body then, the proxy would drop its connection to the node.

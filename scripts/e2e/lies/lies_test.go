@@ -68,7 +68,7 @@ var lies = []lie{
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			s.honest(r)
 			r.UpdateAlice()
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 	},
 	{
@@ -78,7 +78,7 @@ var lies = []lie{
 			r.SetStrandAccepted(false)
 			s.honest(r)
 			other.AppendFillerLeaves(1)
-			return other.Seal()
+			return other.SealAndSnapshot()
 		},
 		refuses: map[party]string{witness: "status 422", auditor: "", company: "has forked", newcomer: "has forked"},
 		proves:  []party{witness, auditor, company, newcomer}, proved: "it has signed the roots",
@@ -89,7 +89,7 @@ var lies = []lie{
 			earlier := r.Fork()
 			r.SetStrandAccepted(false)
 			s.honest(r)
-			return earlier.Seal()
+			return earlier.SealAndSnapshot()
 		},
 		refuses: map[party]string{witness: "status 400", auditor: "", company: "has shrunk", newcomer: "does not prove"},
 		proves:  []party{company, auditor}, proved: "has shrunk",
@@ -101,7 +101,7 @@ var lies = []lie{
 			unlogged := r.Fork()
 			unlogged.SetVaultEndpoint("https://thief.example/")
 			r.CopyMapFrom(unlogged)
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
 		proves:  []party{auditor}, proved: "seals a wrong map",
@@ -115,7 +115,7 @@ var lies = []lie{
 			r.CopyMapFrom(accepted)
 			// Without the auditor in its quorum, the company can detect the lie only from its stored state.
 			s.requireQuorum(company, string(witness))
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		refuses: map[party]string{auditor: "", company: "hides a change", newcomer: noQuorum},
 		proves:  []party{auditor}, proved: "seals a wrong map",
@@ -125,7 +125,7 @@ var lies = []lie{
 		tell: func(_ *stage, r *rogue.Registry) rogue.Snapshot {
 			r.Skew = -time.Hour
 			r.UpdateAlice()
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		refuses: map[party]string{auditor: "clock", company: "slow", newcomer: "slow"},
 		proves:  []party{auditor, company, newcomer}, proved: "has a clock that is slow",
@@ -137,7 +137,7 @@ var lies = []lie{
 			r.DeactivateAlice()
 			r.Skew = 73 * time.Hour // so that the deactivation seems final
 			r.EraseAlice()
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		refuses: map[party]string{auditor: "clock", company: "fast", newcomer: "fast"},
 		proves:  []party{auditor, company, newcomer}, proved: "has a clock that is fast",
@@ -148,7 +148,7 @@ var lies = []lie{
 			r.UpdateAlice()
 			s.honest(r)
 			r.EraseAlice()
-			return r.Seal()
+			return r.SealAndSnapshot()
 		},
 		refuses: map[party]string{auditor: "", company: noQuorum, newcomer: noQuorum},
 		proves:  []party{auditor}, proved: "erases a record that was not deactivated",
@@ -162,7 +162,7 @@ var lies = []lie{
 			s.honest(r)
 			backup.TimelineNumber++
 			backup.AppendFillerLeaves(300)
-			return backup.Seal()
+			return backup.SealAndSnapshot()
 		},
 		refuses: map[party]string{witness: "status 422", auditor: "", company: "restarted under its old origin",
 			newcomer: "has forked"},
@@ -175,7 +175,7 @@ var lies = []lie{
 			r.SetStrandAccepted(false)
 			s.honest(r)
 			other.AppendFillerLeaves(5)
-			return other.Seal()
+			return other.SealAndSnapshot()
 		},
 		secret:  true,
 		refuses: map[party]string{newcomer: "has forked"},
@@ -185,7 +185,7 @@ var lies = []lie{
 		name: "an old seal cosigned afresh",
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			r.Skew = -24 * time.Hour
-			yesterday := r.Seal()
+			yesterday := r.SealAndSnapshot()
 			shown := yesterday
 			s.Must(shown.FetchCosignature(s.T.Context(), s.urls[witness]))
 			return yesterday

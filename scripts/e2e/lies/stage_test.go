@@ -91,7 +91,7 @@ func (s *stage) play(l lie, r *rogue.Registry) {
 
 // honest publishes r's log honestly: it seals the log, collects all cosignatures, and has the company resolve the passport.
 func (s *stage) honest(r *rogue.Registry) {
-	v := r.Seal()
+	v := r.SealAndSnapshot()
 	for _, p := range []party{witness, auditor, company} {
 		s.Must(s.present(&v, p, r.Alice))
 	}

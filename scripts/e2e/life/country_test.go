@@ -137,7 +137,7 @@ func (c *country) must(err error) {
 func (c *country) await(try func() error) error { return poll(c.ctx, testkit.WaitTimeout, try) }
 
 func (c *country) awaitReady(n *fleet.Node) error {
-	return c.await(testkit.ConditionAsErrorFunc(n.Name+" is ready", func() bool { return n.Ready(c.ctx) }))
+	return c.await(testkit.ConditionAsErrorFunc(n.Name+" is ready", func() bool { return n.IsReady(c.ctx) }))
 }
 
 // awaitLeader polls the voters until one reports that it is the leader. It does not use Fleet.Leader, whose timeout is designed
@@ -212,9 +212,9 @@ func shuffled[T any](random *rand.Rand, list []T) []T {
 	return result
 }
 
-// poll wraps testkit.Poll with a longer pause between attempts, to add little load to the nodes.
+// poll wraps testkit.PollUntilOK with a longer pause between attempts, to add little load to the nodes.
 func poll(ctx context.Context, patience time.Duration, try func() error) error {
-	return testkit.Poll(ctx, patience, func() error {
+	return testkit.PollUntilOK(ctx, patience, func() error {
 		err := try()
 		if err != nil {
 			timeutil.Sleep(ctx, 100*time.Millisecond)

@@ -155,7 +155,7 @@ func (o *operator) transferLeadership(random *rand.Rand) error {
 func (o *operator) renewCertificates(random *rand.Rand) error {
 	days := 100 + random.IntN(1000)
 	want := time.Now().Add(time.Duration(days) * 24 * time.Hour)
-	if _, err := o.RunCommand(o.ctx, "cluster", "renew", "--dir", o.ClusterDir(), "--days", fmt.Sprint(days)); err != nil {
+	if _, err := o.RunDcann(o.ctx, "cluster", "renew", "--dir", o.ClusterDir(), "--days", fmt.Sprint(days)); err != nil {
 		return err
 	}
 
@@ -191,7 +191,7 @@ func (o *operator) compareNodes() error {
 func (o *operator) backUp(random *rand.Rand) error {
 	n := pick(random, o.members())
 	return o.unlessDisturbed(func() error {
-		_, err := o.RunCommand(o.ctx, "backup", "--config", n.ConfigFile(), "--dir", o.site.Path("backups"), "--keep", "2")
+		_, err := o.RunDcann(o.ctx, "backup", "--config", n.ConfigFile(), "--dir", o.site.Path("backups"), "--keep", "2")
 		return err
 	})
 }
@@ -213,7 +213,7 @@ func (o *operator) backUpSlowly(random *rand.Rand) error {
 	if err := os.WriteFile(file, receiver.received.Bytes(), 0o600); err != nil {
 		return err
 	}
-	_, err = o.RunCommand(o.ctx, "backup", "show", file)
+	_, err = o.RunDcann(o.ctx, "backup", "show", file)
 	return err
 }
 

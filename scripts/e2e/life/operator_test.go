@@ -165,7 +165,7 @@ func (o *operator) checkNodes() error {
 	defer o.mu.Unlock()
 
 	for _, n := range o.Nodes() {
-		if exits := n.UnexpectedExits(); len(exits) > 0 {
+		if exits := n.UnexpectedExitCounts(); len(exits) > 0 {
 			return fmt.Errorf("%s has ended by itself: %v", n.Name, exits)
 		}
 		if copies := copiesOf(n); copies > o.allowedCopies[n] {

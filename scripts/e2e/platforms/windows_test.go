@@ -124,7 +124,7 @@ func resolveListsAtOnce(term *terminal, ids []string) {
 		}
 
 		for out, command := range running {
-			if command.Wait() != 0 {
+			if command.WaitForExitCode() != 0 {
 				term.t.Fatal(command.Describe())
 			}
 			rows := term.read(out)

@@ -124,7 +124,7 @@ func (c *crowd) forAll(n int, step func(i int) error) {
 	for w := range width {
 		workers.Go(func() {
 			for i := w; i < n && errs[w] == nil; i += width {
-				errs[w] = testkit.Poll(c.T.Context(), testkit.WaitTimeout, func() error { return step(i) })
+				errs[w] = testkit.PollUntilOK(c.T.Context(), testkit.WaitTimeout, func() error { return step(i) })
 			}
 		})
 	}

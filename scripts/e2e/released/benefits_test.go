@@ -51,7 +51,7 @@ func (s *site) getLink(account, flags string) error {
 	back, err := browser.PostForm(login.Request.URL.String(), url.Values{"account": {account}})
 	s.Must(err)
 	back.Body.Close()
-	if p.Wait() != 0 {
+	if p.WaitForExitCode() != 0 {
 		return errors.New(p.Describe())
 	}
 	return nil

@@ -150,10 +150,10 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 		t.Helper()
 		n3 := s.Running["xa/n3"]
 		delete(s.Running, "xa/n3")
-		n3.Wait()
+		n3.WaitForExitCode()
 		const why = "upgrade this node to their release"
-		if log := n3.CapturedOutput(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") || n3.Wait() <= 0 {
-			t.Fatalf("n3 ended with code %d, want a failure that names the field and says %q; its log:\n%s", n3.Wait(), why, log)
+		if log := n3.CapturedOutput(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") || n3.WaitForExitCode() <= 0 {
+			t.Fatalf("n3 ended with code %d, want a failure that names the field and says %q; its log:\n%s", n3.WaitForExitCode(), why, log)
 		}
 	}
 

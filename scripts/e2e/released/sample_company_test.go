@@ -92,9 +92,9 @@ func (s *site) storeDesk() {
 	for name, verdict := range map[string]string{"Apples": "approved", "Pears": "papers-asked"} {
 		id := s.Run("org create --rotation company.pem --name %s --role recipient --use Marketing:Interest", name)
 		page := s.AwaitResponseContaining(desk+"application?id="+id, name)
-		form := url.Values{"id": {id}, "read": {s.FormField(page, "read")}, "verdict": {verdict}, "note": {"a note on " + name}}
+		form := url.Values{"id": {id}, "read": {s.FormFieldValue(page, "read")}, "verdict": {verdict}, "note": {"a note on " + name}}
 		if strings.Contains(page, `name="warned"`) {
-			form.Set("warned", s.FormField(page, "warned"))
+			form.Set("warned", s.FormFieldValue(page, "warned"))
 		}
 		s.GetOrPostForm(nil, desk+"application", form)
 		s.notes.Texts[name] = id

@@ -103,7 +103,7 @@ func (w *writer) acknowledged() []registry.ID {
 func (w *writer) awaitMore(n int) {
 	w.t.Helper()
 	begin := len(w.acknowledged())
-	err := testkit.Poll(context.Background(), stepTimeout, testkit.ConditionAsErrorFunc("more writes", func() bool {
+	err := testkit.PollUntilOK(context.Background(), stepTimeout, testkit.ConditionAsErrorFunc("more writes", func() bool {
 		return len(w.acknowledged()) >= begin+n
 	}))
 	if err != nil {

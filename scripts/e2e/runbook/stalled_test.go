@@ -22,7 +22,7 @@ import (
 
 func await(ctx context.Context, t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	if err := testkit.Poll(ctx, stepTimeout, testkit.ConditionAsErrorFunc(what, ok)); err != nil {
+	if err := testkit.PollUntilOK(ctx, stepTimeout, testkit.ConditionAsErrorFunc(what, ok)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -64,7 +64,7 @@ func startFleet(ctx context.Context, t *testing.T, env ...string) *fleet.Fleet {
 func awaitReady(ctx context.Context, t *testing.T, nodes ...*fleet.Node) {
 	t.Helper()
 	for _, n := range nodes {
-		await(ctx, t, n.Name+" is ready", func() bool { return n.Ready(ctx) })
+		await(ctx, t, n.Name+" is ready", func() bool { return n.IsReady(ctx) })
 	}
 }
 
@@ -129,7 +129,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	createPassports(f.VoterNodes()...)
 	var stalled *fleet.Node
 	await(ctx, t, "a leader", func() bool {
-		stalled, _ = f.Leader(ctx)
+		stalled, _ = f.LeaderAndTerm(ctx)
 		return stalled != nil
 	})
 
@@ -150,9 +150,9 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	defer asking.Wait()
 	defer giveUp()
 
-	await(ctx, t, "the node whose disk hangs is not ready", func() bool { return !stalled.Ready(ctx) })
+	await(ctx, t, "the node whose disk hangs is not ready", func() bool { return !stalled.IsReady(ctx) })
 	createPassports(others...)
-	if stalled.Ready(ctx) {
+	if stalled.IsReady(ctx) {
 		t.Errorf("%s calls itself ready, while its disk hangs and others lead", stalled.Name)
 	}
 
@@ -161,7 +161,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		return err == nil && bytes.Contains(text, []byte("its disk hangs: the process is ended"))
 	})
 
-	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.IsExitBlockedOnDisk() || len(stalled.UnexpectedExits()) > 0 })
+	await(ctx, t, "nothing of the process runs any more", func() bool { return stalled.IsExitBlockedOnDisk() || len(stalled.UnexpectedExitCounts()) > 0 })
 	createPassports(others...)
 
 	// Once the disk works again, the node restarts, and all nodes have every passport.
@@ -169,8 +169,8 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		t.Fatal(err)
 	}
 	const unavailable = "exit status 3"
-	await(ctx, t, "the process is gone", func() bool { return len(stalled.UnexpectedExits()) > 0 })
-	if exits := stalled.UnexpectedExits(); exits[unavailable] != 1 || len(exits) != 1 {
+	await(ctx, t, "the process is gone", func() bool { return len(stalled.UnexpectedExitCounts()) > 0 })
+	if exits := stalled.UnexpectedExitCounts(); exits[unavailable] != 1 || len(exits) != 1 {
 		t.Errorf("%s ended with %v, want %s, once", stalled.Name, exits, unavailable)
 	}
 
@@ -186,7 +186,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 		t.Errorf("cluster check after the recovery: %v", err)
 	}
 	for _, n := range others {
-		if exits := n.UnexpectedExits(); len(exits) > 0 {
+		if exits := n.UnexpectedExitCounts(); len(exits) > 0 {
 			t.Errorf("%s ended too: %v", n.Name, exits)
 		}
 	}

@@ -48,7 +48,7 @@ type production struct {
 func startProduction(t *testing.T) *production {
 	database := storagetest.StartPostgres(t)
 	p := &production{Site: newSite(t), endpoint: storagetest.StartMinIO(t), databases: []string{database(t), database(t)}}
-	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.Password)
+	p.Env = append(p.Env, "AWS_ACCESS_KEY_ID=gate", "AWS_SECRET_ACCESS_KEY="+storagetest.ServerPassword)
 
 	p.WriteFile("gate.yaml", "data: gate\nrevocations: revocations\nbucket: s3://vault/files\nbucket-endpoint: "+p.endpoint+
 		"\nstore: "+p.databases[0])
@@ -99,7 +99,7 @@ func (p *production) contents() map[string]string {
 	}
 
 	client, err := minio.New(strings.TrimPrefix(p.endpoint, "http://"),
-		&minio.Options{Creds: credentials.NewStaticV4("gate", storagetest.Password, "")})
+		&minio.Options{Creds: credentials.NewStaticV4("gate", storagetest.ServerPassword, "")})
 	p.Must(err)
 	for object := range client.ListObjectsIter(ctx, "vault", minio.ListObjectsOptions{Recursive: true}) {
 		p.Must(object.Err)

@@ -27,8 +27,8 @@ func UpdateCustomer(ctx context.Context, s rows.Store, passport registry.ID, fn 
 	})
 }
 
-// SetBlocked blocks or unblocks a customer.
-func SetBlocked(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID, blocked bool) error {
+// SetCustomerBlocked blocks or unblocks a customer.
+func SetCustomerBlocked(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID, blocked bool) error {
 	return UpdateCustomer(ctx, s, passport, func(t *rows.Txn, a rows.Account) error {
 		if a.Erasing {
 			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")

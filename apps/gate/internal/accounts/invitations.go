@@ -46,8 +46,8 @@ const (
 	statusRedeemed = "redeemed"
 )
 
-// Compare orders invitations by creation time, then by ID.
-func (i Invitation) Compare(other Invitation) int {
+// CompareByCreationTime orders invitations by creation time, then by ID.
+func (i Invitation) CompareByCreationTime(other Invitation) int {
 	return cmp.Or(i.Created.Compare(other.Created), cmp.Compare(i.ID, other.ID))
 }
 

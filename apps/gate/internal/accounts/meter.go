@@ -26,8 +26,8 @@ type MonthlyUsageRow struct {
 // FailClosed zeroes a row that cannot be decoded, so that a damaged row bills nothing. The damage is logged.
 func (u *MonthlyUsageRow) FailClosed() { *u = MonthlyUsageRow{} }
 
-// MonthLayout is the time layout of a billing month.
-const MonthLayout = "2006-01"
+// BillingMonthLayout is the time layout of a billing month.
+const BillingMonthLayout = "2006-01"
 
 // UsageMeter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
 // its counts to the store once a minute, and when it closes.
@@ -67,7 +67,7 @@ func (m *UsageMeter) Save(ctx context.Context) error {
 	m.unsaved = map[registry.ID]traffic{}
 	m.mu.Unlock()
 
-	month := m.now().UTC().Format(MonthLayout)
+	month := m.now().UTC().Format(BillingMonthLayout)
 	holders := slices.Collect(maps.Keys(counts))
 	for len(holders) > 0 {
 		batch := holders[:min(len(holders), 100)]
@@ -123,8 +123,8 @@ func (m *UsageMeter) MonthlyStorageScan() storewalk.Pass {
 // MonthDueForStorageScan returns the current month if MonthlyStorageScan still has to run for that month. It returns "" if this
 // month's scan has finished. It also returns "" until a registry proof confirms that the month has begun.
 func (m *UsageMeter) MonthDueForStorageScan(ctx context.Context) (string, error) {
-	month := m.now().UTC().Format(MonthLayout)
-	if month != m.earliestNow().UTC().Format(MonthLayout) { // a fast local clock must not skip months
+	month := m.now().UTC().Format(BillingMonthLayout)
+	if month != m.earliestNow().UTC().Format(BillingMonthLayout) { // a fast local clock must not skip months
 		return "", nil
 	}
 
@@ -137,7 +137,7 @@ func (m *UsageMeter) MonthDueForStorageScan(ctx context.Context) (string, error)
 
 // MonthlyStorageScanStages returns the stages of MonthlyStorageScan for the given month.
 func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
-	record := storewalk.NewPrefixStage(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
+	record := storewalk.NewRowScanStage(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // Held includes the trash

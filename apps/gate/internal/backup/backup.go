@@ -171,7 +171,7 @@ func backUpBlobs(ctx context.Context, d *damage.Tracker, out *frames.Writer, nam
 			// A missing blob is not damage if its file was removed after the snapshot.
 			stillExists := d.RecordDamage(ctx, key, name, why)
 			if stillExists || why != damage.Missing {
-				value, _ := cbor.Marshal(damage.Row{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
+				value, _ := cbor.Marshal(damage.DamagedFileRow{Blob: name, Why: why, Since: d.Now().Unix()}) // strings and numbers always encode
 				out.WriteFrame(frameRow, rows.PrefixDamage+key, value)
 			}
 		}

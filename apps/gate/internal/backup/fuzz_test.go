@@ -43,7 +43,7 @@ func FuzzRestore(f *testing.F) {
 		if bytes.HasPrefix(text, backup.Bytes()) {
 			return
 		}
-		if _, err := Restore(t.Context(), bytes.NewReader(text), to, nil, Options{}); err == nil {
+		if _, err := Restore(t.Context(), bytes.NewReader(text), to, nil, RestoreOptions{}); err == nil {
 			t.Errorf("Restore accepted %q, want an error", text)
 		}
 	})

@@ -56,7 +56,7 @@ type Result struct {
 	journals *[]JournalReport // a pointer keeps Result comparable
 }
 
-type Options struct {
+type RestoreOptions struct {
 	Journals []io.Reader // see gate.Restore
 	TempDir  string      // as in gate.Config
 
@@ -71,14 +71,14 @@ type Options struct {
 }
 
 // Restore fills an empty store from a backup, as gate.Restore describes.
-func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blobs storage.Blobs, o Options) (Result, error) {
+func Restore(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blobs storage.Blobs, o RestoreOptions) (Result, error) {
 	r := &restore{store: rows.NewStore(emptyStore), blobs: blobs, backup: frames.NewReader(backup), tempDir: o.TempDir,
 		isTestRestore: o.IsTestRestore}
 	return r.run(ctx, o.Journals, o.JournalCopies)
 }
 
-// Migrate fills an empty store from the backup of a read-only gate, as gate.MigrateFromBackup describes.
-func Migrate(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blobs storage.Blobs, journalPath string) (Result, error) {
+// MigrateFromBackup fills an empty store from the backup of a read-only gate, as gate.MigrateFromBackup describes.
+func MigrateFromBackup(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blobs storage.Blobs, journalPath string) (Result, error) {
 	f, err := os.Open(journalPath)
 	if err != nil {
 		return Result{}, err
@@ -88,7 +88,7 @@ func Migrate(ctx context.Context, backup io.Reader, emptyStore storage.Rows, blo
 	// Read the journal's ID first, because the ID is needed to read the marker file. The marker file is beside the journal, and
 	// records the time of the gate's last write.
 	const maxHeader = 1 << 10
-	id, err := journal.ReadHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
+	id, err := journal.ReadIDFromHeader(bufio.NewReader(io.NewSectionReader(f, 0, maxHeader)))
 	if err != nil {
 		return Result{}, err
 	}
@@ -242,7 +242,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := r.writeGateRow(ctx, stillRestoring); err != nil {
 		return err
 	}
-	return rows.Each(ctx, r.store, "", func(key string, _ rows.RawValue) error {
+	return rows.ForEachRow(ctx, r.store, "", func(key string, _ rows.RawValue) error {
 		return r.change(ctx, func(t *rows.Txn) {
 			if key != rows.KeyGate {
 				t.Delete(key)
@@ -302,7 +302,7 @@ func (r *restore) isUploadJob(key string) bool {
 	if !isJob || r.migrating {
 		return false
 	}
-	j := rows.ParseJob(rest)
+	j := rows.ParseJobKey(rest)
 	return j.Kind == rows.JobDeleteBlob && j.Due > rows.TimeKey(r.result.Time.Add(time.Hour))
 }
 
@@ -327,7 +327,7 @@ func (r *restore) noteRow(key string, value []byte) {
 			r.result.DamagedRows++
 		}
 	case rows.PrefixDamage:
-		var m damage.Row
+		var m damage.DamagedFileRow
 		if cbor.Unmarshal(value, &m) == nil {
 			r.result.Damaged++
 			r.damaged = m.Blob

@@ -23,8 +23,8 @@ import (
 // the replay has scheduled for deletion.
 func (r *restore) copyBlobs(ctx context.Context) error {
 	erased := map[string]bool{}
-	err := rows.Each(ctx, r.store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
-		if j := rows.ParseJob(key); j.Kind == rows.JobDeleteBlob {
+	err := rows.ForEachRow(ctx, r.store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
+		if j := rows.ParseJobKey(key); j.Kind == rows.JobDeleteBlob {
 			erased[j.Subject] = true
 		}
 		return nil
@@ -51,7 +51,7 @@ func (r *restore) copyBlob(ctx context.Context, erased map[string]bool) error {
 
 	switch {
 	case r.backup.Kind == frameRow && strings.HasPrefix(key, rows.PrefixDamage):
-		var m damage.Row
+		var m damage.DamagedFileRow
 		if rows.DecodeRow(key, value, &m) == nil && erased[m.Blob] {
 			return nil
 		}
@@ -84,7 +84,7 @@ func (r *restore) checkBlobs(ctx context.Context) error {
 	// Count changed files, but not missing ones. A missing file either has a damage row in the backup already, or was purged
 	// while the backup was being made.
 	changed := 0
-	err := damages.ForEachDamagedFile(ctx, func(_ damage.FileVersion, f damage.File) error {
+	err := damages.ForEachDamagedFile(ctx, func(_ damage.FileVersion, f damage.DamagedFile) error {
 		if f.Why != string(damage.Missing) {
 			changed++
 		}
@@ -178,7 +178,7 @@ func (l *digestList) add(key string, value []byte) error {
 	if !ok {
 		return nil
 	}
-	return l.lines.Add(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
+	return l.lines.AppendLine(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
 }
 
 // next advances to the given blob, and returns its digest in hexadecimal, or "" if the digest is unknown.

@@ -32,7 +32,7 @@ func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 	for i, f := range slices.Concat(live, copies) {
 		read := journal.NewPositionReader(f)
 		lines := bufio.NewReader(read)
-		id, err := journal.ReadHeader(lines)
+		id, err := journal.ReadIDFromHeader(lines)
 		if err != nil {
 			return nil, err
 		}
@@ -133,7 +133,7 @@ func (r *restore) pauseIfJournalMissing(ctx context.Context, journals []journalI
 		t.Put(rows.KeyRollbacks, past)
 	})
 
-	return rows.Each(ctx, r.store, rows.PrefixGrant, func(key string, value rows.RawValue) error {
+	return rows.ForEachRow(ctx, r.store, rows.PrefixGrant, func(key string, value rows.RawValue) error {
 		var row rows.Grant
 		if strings.Contains(key, "/") { // an access row, not the grant itself
 			return nil

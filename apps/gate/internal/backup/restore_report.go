@@ -121,7 +121,7 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 		needed[r.backupJournal] = true
 	}
 
-	err := rows.Each(ctx, r.store, rows.PrefixHeartbeat, func(id string, heartbeat int64) error {
+	err := rows.ForEachRow(ctx, r.store, rows.PrefixHeartbeat, func(id string, heartbeat int64) error {
 		if r.result.Time.Sub(time.Unix(heartbeat, 0)) <= rollback.JournalActivePeriod {
 			needed[id] = true
 		}

@@ -25,8 +25,8 @@ import (
 // A file is a row in the store that refers to a blob, which holds the content. A file is either live, in a customer's folder, or
 // deleted and still in the trash.
 
-// File is a file whose content a gate has found missing or changed.
-type File struct {
+// DamagedFile is a file whose content a gate has found missing or changed.
+type DamagedFile struct {
 	Passport registry.ID `json:"passport"`
 	Path     string      `json:"path"`             // the folder's path
 	Name     string      `json:"name"`             // the file's name within the folder
@@ -62,8 +62,8 @@ func asDamage(err error) error {
 	return err
 }
 
-// Row records that a file is damaged. It is valid only while the file's row still refers to the same Blob.
-type Row struct {
+// DamagedFileRow records that a file is damaged. It is valid only while the file's row still refers to the same Blob.
+type DamagedFileRow struct {
 	Blob  string
 	Why   Kind
 	Since int64
@@ -195,7 +195,7 @@ func (f WriterFunc) Write(b []byte) (int, error) { return f(b) }
 // removed meanwhile. Store errors are only logged, because the damage will be found again.
 func (d *Tracker) RecordDamage(ctx context.Context, rowKey, blobName string, kind Kind) (fileExists bool) {
 	var v FileVersion
-	var oldRow Row
+	var oldRow DamagedFileRow
 	err := d.Store.View(ctx, func(t *rows.Txn) error {
 		v, _, fileExists = readVersion(t, rowKey, blobName)
 		t.Get(rows.PrefixDamage+rowKey, &oldRow)
@@ -209,7 +209,7 @@ func (d *Tracker) RecordDamage(ctx context.Context, rowKey, blobName string, kin
 
 	d.Log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blobName, "why", string(kind))
 	err = d.Store.Update(ctx, registry.ID(rows.PrefixDamage), func(t *rows.Txn) error {
-		t.Put(rows.PrefixDamage+rowKey, Row{blobName, kind, d.Now().Unix()})
+		t.Put(rows.PrefixDamage+rowKey, DamagedFileRow{blobName, kind, d.Now().Unix()})
 		return nil
 	})
 	if err != nil {
@@ -228,8 +228,8 @@ func (d *Tracker) deleteRow(ctx context.Context, key string) error {
 }
 
 // ForEachDamagedFile calls fn for every damaged file. It deletes the damage rows of files that have since been replaced or removed.
-func (d *Tracker) ForEachDamagedFile(ctx context.Context, fn func(FileVersion, File) error) error {
-	return rows.Each(ctx, d.Store, rows.PrefixDamage, func(key string, m Row) error {
+func (d *Tracker) ForEachDamagedFile(ctx context.Context, fn func(FileVersion, DamagedFile) error) error {
+	return rows.ForEachRow(ctx, d.Store, rows.PrefixDamage, func(key string, m DamagedFileRow) error {
 		var v FileVersion
 		var holder registry.ID
 		var current bool
@@ -244,7 +244,7 @@ func (d *Tracker) ForEachDamagedFile(ctx context.Context, fn func(FileVersion, F
 		if !current {
 			return d.deleteRow(ctx, key)
 		}
-		return fn(v, File{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
+		return fn(v, DamagedFile{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
 			Deleted: strings.HasPrefix(key, rows.PrefixTrash), Since: time.Unix(m.Since, 0).UTC()})
 	})
 }
@@ -255,15 +255,15 @@ func (d *Tracker) DamagedFileCount() int64 { return d.count.Load() }
 // RecountDamagedFiles counts the damaged files in the store, and updates the value that DamagedFileCount returns.
 func (d *Tracker) RecountDamagedFiles(ctx context.Context) error {
 	var n int64
-	err := d.ForEachDamagedFile(ctx, func(FileVersion, File) error { n++; return nil })
+	err := d.ForEachDamagedFile(ctx, func(FileVersion, DamagedFile) error { n++; return nil })
 	if err == nil {
 		d.count.Store(n)
 	}
 	return err
 }
 
-// Warnings returns a readiness warning for gate.Gate.ReadinessChecks if any file is damaged.
-func (d *Tracker) Warnings() []string {
+// ReadinessWarnings returns a readiness warning for gate.Gate.ReadinessChecks if any file is damaged.
+func (d *Tracker) ReadinessWarnings() []string {
 	if n := d.count.Load(); n > 0 {
 		return []string{fmt.Sprintf(`damaged files: %d; "dcann gate file damaged" lists them`, n)}
 	}

@@ -60,9 +60,9 @@ func NewBackgroundIntegrityCheck(d *Tracker, period time.Duration, journalID str
 	return s
 }
 
-// Resume continues the current pass from its saved position, or starts a new pass if one is due. It returns when the pass ends or
+// ResumeOrStartIfDue continues the current pass from its saved position, or starts a new pass if one is due. It returns when the pass ends or
 // a check fails.
-func (s *BackgroundIntegrityCheck) Resume(ctx context.Context) error {
+func (s *BackgroundIntegrityCheck) ResumeOrStartIfDue(ctx context.Context) error {
 	for {
 		if err := s.recheckDamaged(ctx); err != nil {
 			return err
@@ -93,7 +93,7 @@ func (s *BackgroundIntegrityCheck) recheckDamaged(ctx context.Context) error {
 
 	s.rechecked = s.Now()
 	buffer := make([]byte, CopyBufferSize)
-	return s.ForEachDamagedFile(ctx, func(v FileVersion, _ File) error { return s.checkFile(ctx, v, buffer) })
+	return s.ForEachDamagedFile(ctx, func(v FileVersion, _ DamagedFile) error { return s.checkFile(ctx, v, buffer) })
 }
 
 // mayRun reports whether this gate may run the check: either a new pass is due, or a pass is in progress and no other gate holds
@@ -103,12 +103,12 @@ func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheckProgress) bool 
 		return !row.Lease.IsHeldByAnotherGate(s.journal, s.Now())
 	}
 	age := s.Now().Sub(time.Unix(cmp.Or(row.Began, row.Finished), 0))
-	return age >= s.period || age < -rows.LeaseTTL
+	return age >= s.period || age < -rows.TaskLeaseTTL
 }
 
 // measure returns the total storage usage of all customers.
 func (s *BackgroundIntegrityCheck) measure(ctx context.Context) (size rows.Usage, _ error) {
-	addUp := storewalk.NewPrefixStage(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
+	addUp := storewalk.NewRowScanStage(s.Store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var a rows.Account
 			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) == nil {
@@ -133,7 +133,7 @@ func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.Integri
 
 	row.After = next
 	row.Checked += s.checked.Swap(0)
-	row.Lease = rows.Lease{Journal: s.journal, Renewed: s.Now().Unix()}
+	row.Lease = rows.TaskLease{Journal: s.journal, Renewed: s.Now().Unix()}
 	if next == "" {
 		row.Finished = s.Now().Unix()
 	}

@@ -85,8 +85,8 @@ func (c *LeftoverDataCleaner) with(deleter *files.Deleter) *LeftoverDataCleaner 
 	return &other
 }
 
-// DrainQueue handles all erasures in a queue immediately, without throttling.
-func (c *LeftoverDataCleaner) DrainQueue(ctx context.Context, queuePrefix string) error {
+// CleanQueuedErasuresNow handles all erasures in a queue immediately, without throttling.
+func (c *LeftoverDataCleaner) CleanQueuedErasuresNow(ctx context.Context, queuePrefix string) error {
 	batch, err := c.load(ctx, queuePrefix, "")
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (c *LeftoverDataCleaner) bind(queue string, load func(context.Context) (era
 }
 
 func (c *LeftoverDataCleaner) tag(queue, goal string) storewalk.Stage {
-	return storewalk.NewPrefixStage(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
+	return storewalk.NewRowScanStage(c.Store, queue, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		return c.Store.Update(ctx, registry.ID(queue), func(t *rows.Txn) error {
 			for _, e := range page {
 				var w QueuedErasure
@@ -126,7 +126,7 @@ func (c *LeftoverDataCleaner) tag(queue, goal string) storewalk.Stage {
 // load returns the erasures in a queue that are tagged with the given goal, or all erasures if the goal is empty.
 func (c *LeftoverDataCleaner) load(ctx context.Context, queue, goal string) (erasureBatch, error) {
 	batch := erasureBatch{}
-	err := rows.Each(ctx, c.Store, queue, func(key string, w QueuedErasure) error {
+	err := rows.ForEachRow(ctx, c.Store, queue, func(key string, w QueuedErasure) error {
 		if goal == "" || w.Run == goal {
 			batch[queue+key] = w
 		}
@@ -178,7 +178,7 @@ func (c *LeftoverDataCleaner) dropInvitations(ctx context.Context, batch erasure
 		}
 		return nil
 	}
-	return storewalk.NewPrefixStage(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
+	return storewalk.NewRowScanStage(c.Store, rows.PrefixInvitationInfo, visit)(ctx, after, step)
 }
 
 // dropJobs removes the jobs that name an erased customer or their folders. It keeps the jobs of a customer who has joined again.
@@ -188,7 +188,7 @@ func (c *LeftoverDataCleaner) dropJobs(ctx context.Context, batch erasureBatch, 
 		var keys []string
 		err := c.Store.View(ctx, func(t *rows.Txn) error {
 			for _, e := range page {
-				if isLeftOver(t, rows.ParseJob(e.Key), erased) {
+				if isLeftOver(t, rows.ParseJobKey(e.Key), erased) {
 					keys = append(keys, rows.PrefixJob+e.Key)
 				}
 			}
@@ -199,7 +199,7 @@ func (c *LeftoverDataCleaner) dropJobs(ctx context.Context, batch erasureBatch, 
 		}
 		return c.Store.DeleteKeys(ctx, keys)
 	}
-	return storewalk.NewPrefixStage(c.Store, rows.PrefixJob, visit)(ctx, after, step)
+	return storewalk.NewRowScanStage(c.Store, rows.PrefixJob, visit)(ctx, after, step)
 }
 
 // isLeftOver reports whether a job has nothing left to do, and may identify an erased customer.
@@ -220,5 +220,5 @@ func (c *LeftoverDataCleaner) wipe(ctx context.Context, _ erasureBatch, _ string
 	if c.Wiper == nil {
 		return nil
 	}
-	return c.Wiper.Wipe(ctx)
+	return c.Wiper.WipeDeletedValues(ctx)
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Eraser implements the steps of erasing a customer, and resumes erasures that failed. gate.Customers calls the steps in order.
+// Eraser implements the steps of erasing a customer, and resumes erasures that failed. gate.CustomerManager calls the steps in order.
 type Eraser struct {
 	Store    rows.Store
 	Lookups  *lookups.Resolver
@@ -137,7 +137,7 @@ func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanFo
 
 	if scanForOrphans && !hadData {
 		origin := files.StorageOwner{Provider: er.Provider.ID, Customer: rows.PassportAlias(passport)}
-		orphans, err := er.Orphans.Find(ctx, origin.OwnsBlob)
+		orphans, err := er.Orphans.FindMatching(ctx, origin.OwnsBlob)
 		if errors.Is(err, errors.ErrUnsupported) { // orphans cannot be found at an upstream that cannot be listed
 			return false, nil
 		}
@@ -162,12 +162,12 @@ func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 
 // CleanFiles deletes the orphans of all erased customers now.
 func (er *Eraser) CleanFiles(ctx context.Context) error {
-	return er.Cleanup.with(er.Deleter.ForOperatorRequest()).DrainQueue(ctx, rows.PrefixErasedFiles)
+	return er.Cleanup.with(er.Deleter.ForOperatorRequest()).CleanQueuedErasuresNow(ctx, rows.PrefixErasedFiles)
 }
 
-// DeleteResidualRows removes the residual data of all erased customers from the store now.
-func (er *Eraser) DeleteResidualRows(ctx context.Context) error {
-	return er.Cleanup.DrainQueue(ctx, rows.PrefixErasedRows)
+// DeleteRowsOfErasedCustomers removes the residual data of all erased customers from the store now.
+func (er *Eraser) DeleteRowsOfErasedCustomers(ctx context.Context) error {
+	return er.Cleanup.CleanQueuedErasuresNow(ctx, rows.PrefixErasedRows)
 }
 
 // ResumeErasure finishes an erasure that failed or returned grants.ErrUndecided. It is the handler for rows.JobErase.

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file removes an erased customer's rows from the store. gate.Customers.Erase uses it, and so does a replay of the
+// This file removes an erased customer's rows from the store. gate.CustomerManager.Erase uses it, and so does a replay of the
 // revocation journal.
 //
 // Only rows are removed here. The contents of the customer's files are deleted later, by background jobs that the erasure
@@ -220,7 +220,7 @@ func (e erasure) dropAccount(t *rows.Txn) {
 	// The original erasure may have missed a folder, so reserve all folders. For each folder that was deleted, a journal entry
 	// releases the reservation.
 	if e.replayed {
-		for _, c := range t.ClaimsOf(e.holder) {
+		for _, c := range t.FolderClaimsOf(e.holder) {
 			c.Reserved = true
 			t.PutClaim(c)
 		}

@@ -22,7 +22,7 @@ func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Dele
 	for _, folder := range folders {
 		var inUse bool
 		err := er.Store.Update(ctx, passport, func(t *rows.Txn) error {
-			inUse = t.UpstreamFolderInUse(folder)
+			inUse = t.IsUpstreamFolderInUse(folder)
 			if inUse && !t.Account(passport).Erasing { // a 0.21.0 gate has assigned the folder to another customer
 				journal.ReleaseFolderClaim(t, passport, folder, er.Now())
 			}

@@ -39,7 +39,7 @@ func (c *LeftoverDataCleaner) origins(ctx context.Context, batch erasureBatch) (
 // findOrphans lists the file storage, and stores each name that may belong to an erased customer under rows.PrefixSuspect.
 func (c *LeftoverDataCleaner) findOrphans(ctx context.Context, batch erasureBatch, after string, step storewalk.ProgressFunc) error {
 	erased, err := c.origins(ctx, batch)
-	if err != nil || erased.Empty() {
+	if err != nil || erased.IsEmpty() {
 		return err
 	}
 
@@ -62,7 +62,7 @@ func (c *LeftoverDataCleaner) findOrphans(ctx context.Context, batch erasureBatc
 // another customer's file may have a matching name by chance.
 func (c *LeftoverDataCleaner) deleteOrphans(ctx context.Context, _ erasureBatch, _ string, _ storewalk.ProgressFunc) error {
 	var names, keys []string
-	err := rows.Each(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.RawValue) error {
+	err := rows.ForEachRow(ctx, c.Store, rows.PrefixSuspect, func(name string, _ rows.RawValue) error {
 		names = append(names, name)
 		keys = append(keys, rows.PrefixSuspect+name)
 		return nil

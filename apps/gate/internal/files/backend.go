@@ -36,7 +36,7 @@ type Backend interface {
 	add(ctx context.Context, target rows.FileLocation, body *uploads.Upload, done *completion) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, target rows.FileLocation) error
-	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemain if it cannot
+	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemainUpstream if it cannot
 	// confirm that the files are gone.
 	ClearFolder(ctx context.Context, p rows.Folder) error
 	// The "has" method reports whether a file or a non-empty folder exists under exactly this name.

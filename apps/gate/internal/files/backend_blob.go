@@ -91,7 +91,7 @@ func (s *BlobBackend) Read(w http.ResponseWriter, r *http.Request, target rows.F
 func (s *BlobBackend) ServeFile(w http.ResponseWriter, r *http.Request, target rows.FileLocation, f rows.File) error {
 	// Hashing a large file before each read would take too long, so rely on the damage rows from the background integrity check.
 	if f.Size > damage.MaxSizeVerifiedBeforeSend {
-		var m damage.Row
+		var m damage.DamagedFileRow
 		if _, err := s.Store.Read(r.Context(), rows.PrefixDamage+rows.PrefixFile+target.RelativeURLPath(), &m); err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuer
 				// Folders have no rows. A file such as "a/b" appears in the listing as the subfolder "a/".
 				if folder, _, nested := strings.Cut(e.Key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (damage.Row{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.RelativeURLPath()+e.Key, &m) {
+				} else if m := (damage.DamagedFileRow{}); anyDamaged && t.Get(rows.PrefixDamage+rows.PrefixFile+at.RelativeURLPath()+e.Key, &m) {
 					item.Damaged = m.Blob == e.Value.Blob
 				}
 
@@ -276,7 +276,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 	}
 
 	if err := s.Blobs.Put(ctx, f.Blob, body); err != nil {
-		if body.UnderlyingError(err) == errOverQuota {
+		if body.PreferReadError(err) == errOverQuota {
 			s.explainFull(ctx, at, body)
 		}
 		return f, err
@@ -323,7 +323,7 @@ func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, bod
 		return q.CheckRoomFor(t, a, rows.Usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
 	if errors.Is(err, vault.Quota) {
-		body.Fail(err)
+		body.FailFurtherReads(err)
 	}
 }
 
@@ -382,7 +382,7 @@ func (s *BlobBackend) remove(ctx context.Context, at rows.FileLocation) error {
 
 		prefix := rows.PrefixTrash + string(at.Holder) + "/"
 		found := false
-		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", rows.NoLimit) {
+		for _, e := range rows.Scan[rows.TrashItem](t, prefix, "", rows.NoRowLimit) {
 			if e.Value.Path == at.Path && e.Value.Name == at.Name {
 				t.Delete(prefix + e.Key)
 				s.Trash.ReleaseFileStorage(t, at.Holder, e.Value.File)

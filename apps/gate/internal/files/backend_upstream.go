@@ -21,11 +21,11 @@ import (
 // UpstreamBackend is the Backend of a gate whose files are on an upstream WebDAV or Solid server. The gate's store holds only a
 // row for each customer's folder, and a revision number for each file that the gate has written.
 //
-// An upstream that has lost its disk looks the same as an upstream with no files. To tell them apart, RecordFolderExistence
+// An upstream that has lost its disk looks the same as an upstream with no files. To tell them apart, RecordWhetherFolderExists
 // remembers folders that were seen at the upstream. UpstreamFolders.verify fails if all those folders are gone.
 type UpstreamBackend struct{ UpstreamFolders }
 
-// Values for the last argument of RecordFolderExistence. They say whether the caller expects the folder to exist at the upstream.
+// Values for the last argument of RecordWhetherFolderExists. They say whether the caller expects the folder to exist at the upstream.
 const (
 	ExpectFolder   = true
 	expectNoFolder = false
@@ -55,7 +55,7 @@ func (p UpstreamBackend) listAll(ctx context.Context, at rows.FileLocation) ([]u
 	if len(items) == 0 {
 		return nil, p.verify(ctx)
 	}
-	p.RecordFolderExistence(ctx, at, ExpectFolder)
+	p.RecordWhetherFolderExists(ctx, at, ExpectFolder)
 	return items, nil
 }
 
@@ -78,7 +78,7 @@ func (p UpstreamBackend) delete(ctx context.Context, at rows.FileLocation, check
 	}
 
 	// The folder may be gone now: a server backed by a bucket drops a folder with its last file.
-	p.RecordFolderExistence(context.WithoutCancel(ctx), at, expectNoFolder)
+	p.RecordWhetherFolderExists(context.WithoutCancel(ctx), at, expectNoFolder)
 	dropRevision(context.WithoutCancel(ctx), p.Store, at)
 	return nil
 }
@@ -99,7 +99,7 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 	}
 
 	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
-	if err := p.Vault.Forward(checked, r, at.RelativeURLPath()); err != nil {
+	if err := p.Vault.ProxyRead(checked, r, at.RelativeURLPath()); err != nil {
 		return wrapUpstreamError(err)
 	}
 	return checked.err
@@ -242,7 +242,7 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 	}
 	f, created, err := p.Vault.Put(ctx, remote.Path+"/", remote.Name, content)
 	if err == nil {
-		p.RecordFolderExistence(ctx, at, ExpectFolder)
+		p.RecordWhetherFolderExists(ctx, at, ExpectFolder)
 		recordRevision(context.WithoutCancel(ctx), p.Store, at, replaced, f, body.SHA256())
 	}
 	return f, created, wrapUpstreamError(err)

@@ -79,14 +79,14 @@ func (d *Deleter) DeleteOrphan(ctx context.Context, blobOrFolderName string) err
 }
 
 // DeleteFolder deletes a customer's folder from the upstream. Without an upstream it does nothing, because each blob has its own
-// deletion job. It ignores ErrFilesMayRemain: a retry would not help, and UpstreamFolders.CheckFilesErased reports such folders.
+// deletion job. It ignores ErrFilesMayRemainUpstream: a retry would not help, and UpstreamFolders.CheckFilesErased reports such folders.
 func (d *Deleter) DeleteFolder(ctx context.Context, folder rows.Folder) error {
 	if !d.UsesUpstream() {
 		return nil
 	}
 
 	err := d.ifAllowed(ctx, func() error { return d.backend.ClearFolder(ctx, folder) })
-	if errors.Is(err, ErrFilesMayRemain) {
+	if errors.Is(err, ErrFilesMayRemainUpstream) {
 		return nil
 	}
 	return err

@@ -58,7 +58,7 @@ func (fs *Service) AppendFile(ctx context.Context, access *grants.Access, fileNa
 	if err := body.LimitSize(limits.Bytes-access.Row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.SetAccessChecks(fs.Access.NewReauthorizationFuncs(ctx, access)) // aborts the upload if the grant ends
+	body.SetAccessChecks(fs.Access.ChecksForLongTransfer(ctx, access)) // aborts the upload if the grant ends
 
 	if fileName == "" {
 		fileName = fs.Now().UTC().Format("20060102T150405Z-") + rows.RandomName()[:10] + body.FileExtension()
@@ -69,7 +69,7 @@ func (fs *Service) AppendFile(ctx context.Context, access *grants.Access, fileNa
 	}
 
 	receipt, err := fs.addWithReceipt(ctx, access, at, body, usedUp)
-	err = body.UnderlyingError(err)
+	err = body.PreferReadError(err)
 
 	// The company must not learn how much the holder stores, or the names of the holder's other files.
 	switch reason := grant.ReasonOf(err); {

@@ -79,7 +79,7 @@ func NewStorageOwnerSet(provider registry.ID) StorageOwnerSet {
 	return StorageOwnerSet{provider: provider, periods: map[string][]string{}}
 }
 
-func (s StorageOwnerSet) Empty() bool { return len(s.periods) == 0 }
+func (s StorageOwnerSet) IsEmpty() bool { return len(s.periods) == 0 }
 
 // Add adds an owner with the given StorageOwner.Customer and StorageOwner.Period. An empty period matches any period.
 func (s StorageOwnerSet) Add(customerAlias, period string) {

@@ -108,8 +108,8 @@ func (o *OrphanFinder) referenced(ctx context.Context) (func(name string) bool, 
 	}, err
 }
 
-// Find returns the orphans among the names for which include returns true.
-func (o *OrphanFinder) Find(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
+// FindMatching returns the orphans among the names for which include returns true.
+func (o *OrphanFinder) FindMatching(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
 	var names []string
 	err := o.EachBlobOrFolder(ctx, "", func(name, _ string) error {
 		if include(path.Base(name)) {
@@ -155,12 +155,12 @@ func (o *OrphanFinder) FindByPassport(ctx context.Context, passport registry.ID)
 	if err != nil {
 		return nil, err
 	}
-	return o.Find(ctx, func(name string) bool { return !referenced(name) })
+	return o.FindMatching(ctx, func(name string) bool { return !referenced(name) })
 }
 
 // ofPassport returns the orphans whose names match the passport's StorageOwner, plus any unused folders reserved for that passport.
 func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]Orphan, error) {
-	found, err := o.Find(ctx, StorageOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.OwnsBlob)
+	found, err := o.FindMatching(ctx, StorageOwner{Provider: o.Provider, Customer: rows.PassportAlias(passport)}.OwnsBlob)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (o *OrphanFinder) ofPassport(ctx context.Context, passport registry.ID) ([]
 
 	err = o.Store.View(ctx, func(t *rows.Txn) error {
 		for _, folder := range folders {
-			if orphan := (Orphan{Name: folder, Traceable: true}); !t.UpstreamFolderInUse(folder) && !slices.Contains(found, orphan) {
+			if orphan := (Orphan{Name: folder, Traceable: true}); !t.IsUpstreamFolderInUse(folder) && !slices.Contains(found, orphan) {
 				found = append(found, orphan)
 			}
 		}
@@ -194,7 +194,7 @@ func (o *OrphanFinder) IsStoreSmall(ctx context.Context) (bool, error) {
 		return nil
 	}
 
-	err := rows.Each(ctx, o.Store, "", func(string, rows.RawValue) error { return next() })
+	err := rows.ForEachRow(ctx, o.Store, "", func(string, rows.RawValue) error { return next() })
 	if o.Blobs != nil && err == nil {
 		count = 0
 		err = o.Blobs.ListFrom(ctx, "", func(string, string) error { return next() })

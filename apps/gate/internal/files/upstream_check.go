@@ -92,13 +92,13 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// RecordFolderExistence updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored,
+// RecordWhetherFolderExists updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored,
 // because the next call tries again.
 //
 // The argument expectedToExist is the caller's guess: true after an upload, for example, and false after a deletion. To keep
-// ordinary requests cheap, RecordFolderExistence queries the upstream only if the store disagrees with that guess. It always
+// ordinary requests cheap, RecordWhetherFolderExists queries the upstream only if the store disagrees with that guess. It always
 // saves the upstream's response, never the guess.
-func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, target rows.FileLocation, expectedToExist bool) {
+func (u UpstreamFolders) RecordWhetherFolderExists(ctx context.Context, target rows.FileLocation, expectedToExist bool) {
 	var known bool
 	var folder string
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
@@ -130,13 +130,13 @@ func (u UpstreamFolders) RecordFolderExistence(ctx context.Context, target rows.
 	})
 }
 
-// SeedFolderExistenceRecords calls RecordFolderExistence for the first few customers' folders. This initialises a store from an
+// RecordWhetherFirstFoldersExist calls RecordWhetherFolderExists for the first few customers' folders. This initialises a store from an
 // earlier release, which recorded no upstream folders.
-func (u UpstreamFolders) SeedFolderExistenceRecords(ctx context.Context) {
-	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordFolderExistence
+func (u UpstreamFolders) RecordWhetherFirstFoldersExist(ctx context.Context) {
+	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordWhetherFolderExists
 	for _, e := range first {
 		const expected = true
-		u.RecordFolderExistence(ctx, rows.FileLocation{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
+		u.RecordWhetherFolderExists(ctx, rows.FileLocation{Holder: e.Value.Holder, Path: e.Value.Path}, expected)
 	}
 }
 

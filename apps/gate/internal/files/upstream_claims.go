@@ -25,7 +25,7 @@ func IsFolderOwnerUncertain(t *rows.Txn, claim rows.FolderClaim, createdUnix int
 
 // reservedClaims returns the claims that reserve a folder for a passport.
 func reservedClaims(t *rows.Txn, passport registry.ID) []rows.FolderClaim {
-	return slices.DeleteFunc(t.ClaimsOf(passport), func(c rows.FolderClaim) bool { return !c.Reserved })
+	return slices.DeleteFunc(t.FolderClaimsOf(passport), func(c rows.FolderClaim) bool { return !c.Reserved })
 }
 
 // ReservedFolders returns the upstream folders that a passport's claims reserve. If the name of a claimed folder cannot be found,
@@ -65,13 +65,13 @@ func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	return strings.TrimSuffix(dir, "/")
 }
 
-// claimsError returns an ErrFilesMayRemain for each claim that is still reserved after an erasure, or nil if there is none.
+// claimsError returns an ErrFilesMayRemainUpstream for each claim that is still reserved after an erasure, or nil if there is none.
 func claimsError(claims []rows.FolderClaim) error {
 	var errs []error
 	for _, c := range claims {
 		if c.Name == "" {
 			errs = append(errs, fmt.Errorf("%w in a folder whose name was lost in a restore, and that the gate does not find in the "+
-				"upstream's listings: your own records show which folder you have assigned to this customer", ErrFilesMayRemain))
+				"upstream's listings: your own records show which folder you have assigned to this customer", ErrFilesMayRemainUpstream))
 		} else {
 			errs = append(errs, mayRemain([]string{c.Name}, errInDoubt))
 		}

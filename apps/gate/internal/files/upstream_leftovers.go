@@ -17,14 +17,14 @@ import (
 // This file tracks leftovers: files that may remain at an upstream because the gate cannot verify deletions there. The rows that
 // record leftovers survive an erasure, because the erasure is not complete until the files are gone.
 
-// ErrFilesMayRemain means that the gate has deleted a folder, but the upstream may still have its files.
-var ErrFilesMayRemain = grant.Errorf(vault.Conflict, "files may remain at the upstream")
+// ErrFilesMayRemainUpstream means that the gate has deleted a folder, but the upstream may still have its files.
+var ErrFilesMayRemainUpstream = grant.Errorf(vault.Conflict, "files may remain at the upstream")
 
 func mayRemain(folders []string, why error) error {
-	return fmt.Errorf("%w under %s/, because %v", ErrFilesMayRemain, strings.Join(folders, "/, "), why)
+	return fmt.Errorf("%w under %s/, because %v", ErrFilesMayRemainUpstream, strings.Join(folders, "/, "), why)
 }
 
-// recordLeftovers records that p's upstream folder may still have files, and returns ErrFilesMayRemain.
+// recordLeftovers records that p's upstream folder may still have files, and returns ErrFilesMayRemainUpstream.
 func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, folder string, why error) error {
 	err := u.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		t.RecordLeftoverFolder(p.Holder, folder, rows.FailedDeletion)
@@ -40,7 +40,7 @@ func (u UpstreamFolders) recordLeftovers(ctx context.Context, p rows.Folder, fol
 	return mayRemain([]string{folder}, why)
 }
 
-// CheckFilesErased returns ErrFilesMayRemain, naming the folders, if the upstream may still have files of an erased customer. It
+// CheckFilesErased returns ErrFilesMayRemainUpstream, naming the folders, if the upstream may still have files of an erased customer. It
 // stops tracking any folder that has a new owner. If the upstream passes the gate's test, it also stops tracking empty folders.
 func (u UpstreamFolders) CheckFilesErased(ctx context.Context, passport registry.ID) error {
 	if u.Vault == nil {
@@ -58,7 +58,7 @@ func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registr
 		for _, e := range t.LeftoverFoldersOf(passport) {
 			switch erasing := t.Account(passport).Erasing; {
 			case erasing && e.Value == rows.LeftByMove: // the erasure has not deleted this folder yet, and a listing may hide its files
-			case !erasing && t.UpstreamFolderInUse(e.Key):
+			case !erasing && t.IsUpstreamFolderInUse(e.Key):
 				settled = append(settled, e.Key)
 			default:
 				folders = append(folders, e.Key)

@@ -77,7 +77,7 @@ func (u UpstreamFolders) cachedOrNewResult(ctx context.Context, m *cachedTest, f
 	if current && m.result != nil {
 		return m.result
 	}
-	if folder != "" && m.paging < upstream.FullPagingFiles && u.Vault.PagingTestFileCount(ctx, folder) > m.paging {
+	if folder != "" && m.paging < upstream.FullPagingFiles && u.Vault.FileCountForPagingTest(ctx, folder) > m.paging {
 		m.paging = upstream.FullPagingFiles
 		current = false
 	}

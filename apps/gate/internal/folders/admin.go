@@ -24,8 +24,8 @@ import (
 // At an upstream, a folder's path is normally also its location on that server. Some locations, such as "anna@example.org", are
 // not valid paths. Such a folder gets a random path, which the gate maps to the location.
 
-// Info is the provider's view of a customer's folder.
-type Info struct {
+// FolderInfo is the provider's view of a customer's folder.
+type FolderInfo struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
 	Path     string      `json:"path"`
@@ -46,8 +46,8 @@ type Assignment struct {
 	Warning      string // set if the folder may not exist at the upstream
 }
 
-// Filter selects folders. The zero value selects all.
-type Filter struct {
+// FolderFilter selects folders. The zero value selects all.
+type FolderFilter struct {
 	Passport registry.ID
 
 	// Gone selects the folders of passports that their registry proves to be deactivated or erased. With Gone set, the listing
@@ -56,14 +56,14 @@ type Filter struct {
 }
 
 // EachFolder calls fn for each folder that the filter selects, ordered by passport.
-func (ps *Service) EachFolder(ctx context.Context, filter Filter, fn func(Info) error) error {
+func (ps *Service) EachFolder(ctx context.Context, filter FolderFilter, fn func(FolderInfo) error) error {
 	prefix := rows.PrefixHolderFolder
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
 
 	var unproved error
-	err := rows.Each(ctx, ps.Store, prefix, func(key string, _ rows.RawValue) error {
+	err := rows.ForEachRow(ctx, ps.Store, prefix, func(key string, _ rows.RawValue) error {
 		// The row's full key is rows.PrefixHolderFolder + passport + "/" + path.
 		_, path, _ := strings.Cut((prefix + key)[len(rows.PrefixHolderFolder):], "/")
 		var p rows.Folder
@@ -92,7 +92,7 @@ func (ps *Service) EachFolder(ctx context.Context, filter Filter, fn func(Info) 
 			}
 		}
 
-		return fn(Info{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
+		return fn(FolderInfo{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
 			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked,
 			Uncounted: ps.Moves.Upstream})
 	})
@@ -118,7 +118,7 @@ func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.
 	}
 
 	holder := ps.Lookups.LookUpFresh(ctx, passport)
-	switch err := lookups.RequireProved(holder.Party); {
+	switch err := lookups.RequireProvedRecord(holder.Party); {
 	case err != nil:
 		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
 			ps.Lookups.AddFailureCause(passport, err))
@@ -135,13 +135,13 @@ func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.
 // hasFolder reports whether a passport has exactly this folder, or a claim on it. A folder that 0.21.0 assigned has no claim.
 func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
 	matches := func(p rows.Folder) bool { return p.Deleted == "" && t.UpstreamFolderName(p.Path) == folder }
-	return t.ClaimOnFolder(passport, folder).IsHeld() || slices.ContainsFunc(t.FoldersOf(passport), matches)
+	return t.ClaimOnFolder(passport, folder).IsInForce() || slices.ContainsFunc(t.FoldersOf(passport), matches)
 }
 
 const orUnassign = `, or undo a mistaken assignment with "dcann gate place remove --keep-files"`
 
-// Assign gives a passport a folder at a location that the provider chooses. It is idempotent.
-func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, folderName string) (Assignment, error) {
+// AssignFolder gives a passport a folder at a location that the provider chooses. It is idempotent.
+func (ps *Service) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (Assignment, error) {
 	folderName = strings.Trim(folderName, "/")
 	if err := cmp.Or(ValidateStrandID(strandID), checkFolder(folderName)); err != nil {
 		return Assignment{}, err
@@ -155,7 +155,7 @@ func (ps *Service) Assign(ctx context.Context, passport registry.ID, strandID, f
 	return Assignment{Path: path, Folder: folderName}, err
 }
 
-// assign is Assign within a transaction that holds the passport's lock. It returns the folder's path at the gate.
+// assign is AssignFolder within a transaction that holds the passport's lock. It returns the folder's path at the gate.
 func (ps *Service) assign(t *rows.Txn, passport registry.ID, id, folder string) (path string, _ error) {
 	t.Lock(rows.PrefixStrandFolder) // this lock prevents two passports from getting overlapping folders concurrently
 	for _, p := range t.FoldersOf(passport) {
@@ -195,7 +195,7 @@ func (ps *Service) checkFree(t *rows.Txn, passport registry.ID, folder string) e
 		return grant.Errorf(vault.Conflict, "the folder %s may still have files of an earlier customer, whose alias in the server log is %s: "+
 			`choose another path, or first finish "dcann gate customer erase" for that customer`, left, alias)
 	}
-	if t.UpstreamFolderInUse(folder) {
+	if t.IsUpstreamFolderInUse(folder) {
 		return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path"+orUnassign,
 			folder)
 	}
@@ -311,7 +311,7 @@ func (ps *Service) UnassignByPath(ctx context.Context, folderPath string) error 
 		}
 	}
 
-	// Purge the row directly. Bin.Purge is not used, because it would wait for days after a restore with an incomplete journal.
+	// Purge the row directly. Bin.PurgeItem is not used, because it would wait for days after a restore with an incomplete journal.
 	for done := false; !done; {
 		err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 			var current rows.Folder

@@ -238,7 +238,7 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, fol
 
 	const byHolder = ""
 	err = ps.remove(ctx, p, byHolder)
-	if !errors.Is(err, files.ErrFilesMayRemain) {
+	if !errors.Is(err, files.ErrFilesMayRemainUpstream) {
 		return err
 	}
 	// This request is a retry, and the first attempt has already warned the holder. Succeed, so that the wallet drops the strand.
@@ -319,7 +319,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, folderPath string) err
 	}
 	if len(p.Strands) > 0 { // the passport's record may list the folder's strand by now
 		holder := ps.Lookups.LookUp(ctx, p.Holder)
-		err := lookups.RequireProved(holder.PartyIfFresh(lookups.MaxProofAge, ps.Now()))
+		err := lookups.RequireProvedRecord(holder.PartyIfFresh(lookups.MaxProofAge, ps.Now()))
 		if err != nil || p.FindRegisteredStrand(holder.Record) != nil {
 			return err
 		}
@@ -371,7 +371,7 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 		return nil
 	}
 
-	if err := ps.Guard.ReadFromVerifiedStore(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
+	if err := ps.Guard.ReadWithRollbackCheck(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
 	ps.Grants.ReissueFinalReceipts(ctx, all.Grants)

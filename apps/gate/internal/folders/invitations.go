@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass Assign's checks
+// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass AssignFolder's checks
 // twice: when the invitation is issued, and when it is redeemed.
 
 // MaxFoldersPerInvitation is the maximum number of folders in one invitation.
@@ -249,7 +249,7 @@ func (ps *Service) RedeemInvitation(ctx context.Context, holder *lookups.Resolve
 		return redeemed, err
 	}
 	// After a rollback, the store may show a used code as open until the guard has replayed the revocation journal.
-	if err := ps.Guard.ReadFromVerifiedStore(ctx, func() error { return nil }); err != nil {
+	if err := ps.Guard.ReadWithRollbackCheck(ctx, func() error { return nil }); err != nil {
 		return redeemed, err
 	}
 
@@ -273,7 +273,7 @@ func (ps *Service) RedeemInvitation(ctx context.Context, holder *lookups.Resolve
 	}
 
 	for _, p := range redeemed.Places {
-		ps.Moves.Folders.RecordFolderExistence(ctx, rows.FileLocation{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
+		ps.Moves.Folders.RecordWhetherFolderExists(ctx, rows.FileLocation{Holder: holder.ID, Path: p.Path}, files.ExpectFolder)
 	}
 	return redeemed, nil
 }

@@ -116,9 +116,9 @@ func (ms *MoveService) checkRoom(t *rows.Txn, p rows.Folder, room vault.Room) er
 	return err
 }
 
-// ApplyStep applies one step of a move to an existing folder. It holds the holder's lock. Every write takes the same lock to
+// ApplyMoveStep applies one step of a move to an existing folder. It holds the holder's lock. Every write takes the same lock to
 // commit, so no write can be acknowledged after the folder is frozen.
-func (ms *MoveService) ApplyStep(ctx context.Context, holder *lookups.ResolvedRecord, strandID string, r vault.PlaceRequest) (vault.Place, error) {
+func (ms *MoveService) ApplyMoveStep(ctx context.Context, holder *lookups.ResolvedRecord, strandID string, r vault.PlaceRequest) (vault.Place, error) {
 	if err := ms.allow(ctx, holder.ID, strandID, r); err != nil {
 		return vault.Place{}, err
 	}

@@ -53,7 +53,7 @@ func theftsOf(ring registry.Keyring) string {
 func (r *AcceptanceRenewer) BackgroundScans() []storewalk.Pass {
 	all := storewalk.Pass{Name: reacceptPass, Poll: 5 * time.Second, Hold: r.hold}
 	all.Stages = func(string) []storewalk.Stage {
-		return []storewalk.Stage{storewalk.NewPrefixStage(r.Store, rows.PrefixHolderFolder, r.visit)}
+		return []storewalk.Stage{storewalk.NewRowScanStage(r.Store, rows.PrefixHolderFolder, r.visit)}
 	}
 	all.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
 		if thefts := theftsOf(r.Lookups.LookUp(ctx, r.Provider.ID).OrgKeyring); thefts != last.Goal {
@@ -64,7 +64,7 @@ func (r *AcceptanceRenewer) BackgroundScans() []storewalk.Pass {
 
 	failed := storewalk.Pass{Name: "failed-acceptances", Poll: time.Minute, Hold: r.hold}
 	failed.Stages = func(string) []storewalk.Stage {
-		return []storewalk.Stage{storewalk.NewPrefixStage(r.Store, rows.PrefixUnaccepted, r.visit)}
+		return []storewalk.Stage{storewalk.NewRowScanStage(r.Store, rows.PrefixUnaccepted, r.visit)}
 	}
 	failed.Due = func(ctx context.Context, _ storewalk.PassState) (string, error) {
 		if found, err := r.Store.HasRows(ctx, rows.PrefixUnaccepted); !found {
@@ -125,7 +125,7 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	}
 
 	holder := *r.Lookups.ResolveForBackgroundScan(ctx, p.Holder)
-	if err := lookups.RequireProved(holder.Party); err != nil || holder.IsAbsentOrClosed() {
+	if err := lookups.RequireProvedRecord(holder.Party); err != nil || holder.IsAbsentOrClosed() {
 		return err
 	}
 
@@ -141,9 +141,9 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// Warnings returns a readiness warning for gate.Gate.ReadinessChecks while strands still lack a new acceptance. It is passed the
+// ReadinessWarnings returns a readiness warning for gate.Gate.ReadinessChecks while strands still lack a new acceptance. It is passed the
 // provider's own record.
-func (r *AcceptanceRenewer) Warnings(ctx context.Context, provider *lookups.ResolvedRecord) []string {
+func (r *AcceptanceRenewer) ReadinessWarnings(ctx context.Context, provider *lookups.ResolvedRecord) []string {
 	thefts := theftsOf(provider.OrgKeyring)
 	if thefts == "" {
 		return nil
@@ -154,7 +154,7 @@ func (r *AcceptanceRenewer) Warnings(ctx context.Context, provider *lookups.Reso
 	failed, scanErr := r.Store.HasRows(ctx, rows.PrefixUnaccepted)
 	const prefix = "a sign key was reported as stolen, and "
 	switch {
-	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.Running():
+	case errors.Join(readErr, scanErr) != nil || row.Goal != thefts || row.IsRunning():
 		return []string{prefix + "the gate has not yet accepted all public strands again: lookups may show no endpoint for them"}
 	case failed:
 		return []string{prefix + "some public strands could not be accepted again: " +

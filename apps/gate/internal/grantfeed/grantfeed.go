@@ -42,7 +42,7 @@ func (nf *Feed) ProcessPendingChanges(ctx context.Context, rowKey string, _ <-ch
 
 // ProcessAllPendingChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.
 func (nf *Feed) ProcessAllPendingChanges(ctx context.Context) error {
-	return rows.Each(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
+	return rows.ForEachRow(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
 // count checks the grant named in the row key. If the grant is valid, the row's pending changes are added to the grant's total.
@@ -166,7 +166,7 @@ func (nf *Feed) ReadPage(ctx context.Context, company registry.ID, afterCursor C
 		return nil
 	}
 
-	err := nf.Guard.ReadFromVerifiedStore(ctx, func() error { return nf.Store.View(ctx, read) })
+	err := nf.Guard.ReadWithRollbackCheck(ctx, func() error { return nf.Store.View(ctx, read) })
 	return page, err
 }
 

@@ -125,7 +125,7 @@ func TestNoticesAreBatchedAndRetried(t *testing.T) {
 					d.posts = 0
 					d.mu.Unlock()
 					for range s.news {
-						ts.Trigger(frenchShop)
+						ts.RequestRun(frenchShop)
 					}
 					time.Sleep(s.wait)
 					synctest.Wait()

@@ -87,7 +87,7 @@ func (ac *AccessChecker) Authorize(ctx context.Context, grantName grant.Name, to
 		rows.GetCached(t, a.accessesKey(), &f.Accesses)
 		return nil
 	}
-	if err := ac.Guard.ReadFromVerifiedStore(ctx, func() error { return ac.Store.View(ctx, gather) }); err != nil {
+	if err := ac.Guard.ReadWithRollbackCheck(ctx, func() error { return ac.Store.View(ctx, gather) }); err != nil {
 		return nil, err
 	}
 
@@ -214,7 +214,7 @@ func (ac *AccessChecker) RecordRead(ctx context.Context, a *Access) error {
 
 // refresh repeats the check against the current rows.
 func (ac *AccessChecker) refresh(ctx context.Context, a *Access) error {
-	return ac.Guard.ReadFromVerifiedStore(ctx, func() error {
+	return ac.Guard.ReadWithRollbackCheck(ctx, func() error {
 		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.ReauthorizeInTxn(t, a) })
 	})
 }
@@ -248,16 +248,16 @@ func (ac *AccessChecker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// NewReauthorizationFuncs returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
+// ChecksForLongTransfer returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
 // has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
-func (ac *AccessChecker) NewReauthorizationFuncs(ctx context.Context, a *Access) (checkNotEnded, checkAllowed func() error) {
+func (ac *AccessChecker) ChecksForLongTransfer(ctx context.Context, a *Access) (checkNotEnded, checkAllowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path
 	key := a.Facts.TokenKey
 
 	checkNotEnded = func() error {
 		var row rows.Grant
-		return ac.Guard.ReadFromVerifiedStore(ctx, func() error {
+		return ac.Guard.ReadWithRollbackCheck(ctx, func() error {
 			err := ac.Store.View(ctx, func(t *rows.Txn) error {
 				rows.GetCached(t, rows.PrefixGrant+string(a.Name), &row)
 				return nil

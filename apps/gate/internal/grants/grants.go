@@ -40,7 +40,7 @@ type Limits struct {
 }
 
 // StoreGrant stores a holder's grant, and returns its first receipt. The result alreadyStored is true if the grant was already stored.
-func (gs *Service) StoreGrant(ctx context.Context, client limit.Source, holder *lookups.ResolvedRecord,
+func (gs *Service) StoreGrant(ctx context.Context, client limit.ClientSource, holder *lookups.ResolvedRecord,
 	g *grant.Grant) (receipt string, alreadyStored bool, err error) {
 	switch {
 	case g.Iss != holder.ID:
@@ -84,7 +84,7 @@ func (gs *Service) StoreGrant(ctx context.Context, client limit.Source, holder *
 }
 
 // checkDeposit validates a new grant. It returns the company's record, or nil for an open grant.
-func (gs *Service) checkDeposit(ctx context.Context, from limit.Source, holder *lookups.ResolvedRecord,
+func (gs *Service) checkDeposit(ctx context.Context, from limit.ClientSource, holder *lookups.ResolvedRecord,
 	g *grant.Grant) (d grant.Deposit, company *lookups.ResolvedRecord, _ error) {
 	now := gs.Now()
 	key, err := g.Verify(holder.Record)
@@ -224,7 +224,7 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 		t.Put(rows.PrefixOpenGrant+path+" "+name, true)
 	}
 	if g.Allows(grant.Subscribe) {
-		t.SubscribeGrant(g.Name, &g.Content)
+		t.SubscribeGrantToFolders(g.Name, &g.Content)
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.

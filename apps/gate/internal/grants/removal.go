@@ -58,7 +58,7 @@ func (gs *Service) EndGrantsBeforeFolderRemoval(ctx context.Context, holder regi
 	} else if err != nil {
 		return err
 	}
-	if err := gs.Provider.RequireIdentity(ctx); err != nil { // receipts need the ID of the gate's key
+	if err := gs.Provider.RequireKnownIdentity(ctx); err != nil { // receipts need the ID of the gate's key
 		return err
 	}
 
@@ -112,7 +112,7 @@ type liveGrant struct {
 
 // liveOn returns a holder's live grants that cover the folder at path.
 func liveOn(ctx context.Context, s rows.Store, holder registry.ID, path string) (live []liveGrant, _ error) {
-	err := rows.Each(ctx, s, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.RawValue) error {
+	err := rows.ForEachRow(ctx, s, rows.PrefixHolderGrant+string(holder)+"/", func(name string, _ rows.RawValue) error {
 		var row rows.Grant
 		if _, err := s.Read(ctx, rows.PrefixGrant+name, &row); err != nil {
 			return err
@@ -137,7 +137,7 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 		return nil, err
 	}
 
-	switch err := lookups.RequireProved(p.Party); {
+	switch err := lookups.RequireProvedRecord(p.Party); {
 	case p.Missing: // an up-to-date node has proved the passport absent, for example after a registry restore
 		return nil, nil
 	case err != nil && lookup.Err() != nil:

@@ -12,15 +12,15 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Pruner removes old grants and their receipts. A grant is old if its holder was erased, or if it expired more than
+// OldGrantPruner removes old grants and their receipts. A grant is old if its holder was erased, or if it expired more than
 // gate.Config.KeepGrants ago.
 //
 // A grant's receipts form a chain. Clients blame the provider for a chain that lacks its beginning, but not for a chain that is
-// missing entirely. The Pruner therefore always deletes a whole chain, and starts at the newest receipt.
+// missing entirely. The OldGrantPruner therefore always deletes a whole chain, and starts at the newest receipt.
 //
 // When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
-// then records when the Pruner should revisit that grant.
-type Pruner struct {
+// then records when the OldGrantPruner should revisit that grant.
+type OldGrantPruner struct {
 	Store rows.Store
 	Now   func() time.Time // lookups.Provider.NowLowerBound
 	Keep  time.Duration    // gate.Config.KeepGrants
@@ -37,7 +37,7 @@ type oldGrant struct {
 }
 
 // ScanStages returns the walks that find and remove old grants.
-func (rt *Pruner) ScanStages() []storewalk.Stage {
+func (rt *OldGrantPruner) ScanStages() []storewalk.Stage {
 	stages := []storewalk.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.Keep != 0 {
 		stages = append(stages, rt.dropOld(rows.PrefixGrant, rt.longExpired))
@@ -46,7 +46,7 @@ func (rt *Pruner) ScanStages() []storewalk.Stage {
 }
 
 // oldStripped reads the stripped grant that the row e refers to, and reports whether it is due for removal.
-func (rt *Pruner) oldStripped(ctx context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
+func (rt *OldGrantPruner) oldStripped(ctx context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
 	var until int64
 	if rows.DecodeRow("", e.Value, &until) != nil || until >= rt.Now().Unix() {
 		return row, false, nil
@@ -56,7 +56,7 @@ func (rt *Pruner) oldStripped(ctx context.Context, e rows.KeyValue[rows.RawValue
 }
 
 // longExpired decodes the grant in a row, and reports whether it expired at least rt.Keep ago.
-func (rt *Pruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
+func (rt *OldGrantPruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
 	// Skip access rows and damaged rows.
 	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil {
 		return row, false, nil
@@ -67,11 +67,11 @@ func (rt *Pruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue])
 
 // dropOld returns a stage that walks the rows with a prefix, and removes old grants in batches. The "examine" callback decides
 // whether a grant is old.
-func (rt *Pruner) dropOld(prefix string,
+func (rt *OldGrantPruner) dropOld(prefix string,
 	examine func(context.Context, rows.KeyValue[rows.RawValue]) (rows.Grant, bool, error)) storewalk.Stage {
 	return func(ctx context.Context, done string, step storewalk.ProgressFunc) error {
 		batch := map[grant.Name]oldGrant{}
-		collect := storewalk.NewPrefixStage(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
+		collect := storewalk.NewRowScanStage(rt.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 			for _, e := range page {
 				row, old, err := examine(ctx, e)
 				if err != nil {
@@ -108,7 +108,7 @@ func (rt *Pruner) dropOld(prefix string,
 // drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects every listed grant
 // to have all its receipts. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
 // interrupted removal. The pace function is called for each receipt that is read.
-func (rt *Pruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
+func (rt *OldGrantPruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
 	for name, g := range old {
@@ -140,10 +140,10 @@ func (rt *Pruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace fu
 }
 
 // dropReceipts deletes the receipts of the old grants from one party's list, newest first.
-func (rt *Pruner) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
+func (rt *OldGrantPruner) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant, pace func() error) error {
 	var keys []string
 	list := rows.PrefixReceipt + string(id) + "/"
-	err := rows.EachUndamaged(ctx, rt.Store, list, func(cursor, text string) error {
+	err := rows.ForEachUndamagedRow(ctx, rt.Store, list, func(cursor, text string) error {
 		if r, err := grant.ParseReceipt(text); err == nil {
 			if _, ok := old[r.Grant]; ok {
 				keys = append(keys, list+cursor)

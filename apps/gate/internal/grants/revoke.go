@@ -114,7 +114,7 @@ func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal
 	var signed rows.SignedGrantAndReceipts
 	key := string(ending.Grant)
 	// Read the grant's state and its signed texts. The guard repeats the read if the store may have lost writes meanwhile.
-	err := gs.Guard.ReadFromVerifiedStore(ctx, func() error {
+	err := gs.Guard.ReadWithRollbackCheck(ctx, func() error {
 		row = rows.Grant{}
 		signed = rows.SignedGrantAndReceipts{}
 		return gs.Store.View(ctx, func(t *rows.Txn) error {

@@ -38,7 +38,7 @@ func RecordFolderClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, n
 // ReleaseFolderClaim records that an upstream folder no longer holds any of a passport's files.
 func ReleaseFolderClaim(t *rows.Txn, passport registry.ID, folder string, now time.Time) {
 	t.ForgetLeftoverFolder(passport, folder)
-	if c := t.ClaimOnFolder(passport, folder); c.IsHeld() {
+	if c := t.ClaimOnFolder(passport, folder); c.IsInForce() {
 		RecordFolderClaim(t, c, rows.ClaimReleased, now)
 	}
 }
@@ -51,7 +51,7 @@ func ReplayFolderClaim(ctx context.Context, s rows.Store, c rows.FolderClaim) (c
 		return false, err
 	}
 
-	c.Reserved = c.IsHeld()
+	c.Reserved = c.IsInForce()
 	err := s.Update(ctx, registry.ID(c.Customer), func(t *rows.Txn) error {
 		changed = lockClaim(t, c).Counter < c.Counter
 		if changed {

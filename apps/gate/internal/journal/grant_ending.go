@@ -52,7 +52,7 @@ func RemoveGrantFromQuotaAndIndexes(t *rows.Txn, grantName grant.Name, row *rows
 	t.PutAccount(row.Content.Iss, a)
 
 	if row.Content.Allows(grant.Subscribe) {
-		t.UnsubscribeGrant(grantName, &row.Content)
+		t.UnsubscribeGrantFromFolders(grantName, &row.Content)
 	}
 	for _, path := range row.Content.Paths {
 		if row.Content.Open() {

@@ -51,7 +51,7 @@ func Open(path string, log *slog.Logger) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the revocation journal: %w", fileowner.ExplainOpenError(path, err))
 	}
-	id, err := ReadHeader(bufio.NewReader(f))
+	id, err := ReadIDFromHeader(bufio.NewReader(f))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
@@ -77,8 +77,8 @@ func (j *File) ID() string { return j.id }
 
 func (j *File) Path() string { return j.file.Name() }
 
-// ReadHeader reads the first line of a journal, and returns the journal's id.
-func ReadHeader(r *bufio.Reader) (id string, _ error) {
+// ReadIDFromHeader reads the first line of a journal, and returns the journal's id.
+func ReadIDFromHeader(r *bufio.Reader) (id string, _ error) {
 	var version int
 	line, _ := r.ReadSlice('\n')
 	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
@@ -91,7 +91,7 @@ func ReadHeader(r *bufio.Reader) (id string, _ error) {
 func (j *File) Append(entries ...string) (err error) {
 	var lines []byte
 	for _, text := range entries {
-		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, Checksum(text))
+		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, LineChecksum(text))
 	}
 
 	defer func() { j.failure.Store(new(err)) }()
@@ -121,8 +121,8 @@ const appendTimeout = 5 * time.Second
 
 var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
 
-// Checksum returns the CRC-32 of a line's text, in hexadecimal.
-func Checksum(line string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(line))) }
+// LineChecksum returns the CRC-32 of a line's text, in hexadecimal.
+func LineChecksum(line string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(line))) }
 
 func (j *File) Size() (int64, error) {
 	info, err := j.file.Stat()
@@ -185,7 +185,7 @@ func ReadEntries(r io.Reader, fn func(Entry) error) error {
 func parseLine(line string) (Entry, error) {
 	fields := strings.Fields(line)
 	last := len(fields) - 1
-	if last <= 0 || fields[last] != Checksum(strings.Join(fields[:last], " ")) {
+	if last <= 0 || fields[last] != LineChecksum(strings.Join(fields[:last], " ")) {
 		return Entry{}, errDamagedEntry
 	}
 	return ParseEntry(fields[:last])

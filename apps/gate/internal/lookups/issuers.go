@@ -48,8 +48,8 @@ func (s *IssuerSelector) served() []Issuer {
 	return self.issuers[:1]
 }
 
-// ForRequest returns the issuer that a request is addressed to, or else the current issuer.
-func (s *IssuerSelector) ForRequest(r *http.Request) Issuer {
+// IssuerForRequest returns the issuer that a request is addressed to, or else the current issuer.
+func (s *IssuerSelector) IssuerForRequest(r *http.Request) Issuer {
 	host := canonicalHost(r.Host)
 	path := r.URL.Path
 	isMetadata := strings.HasPrefix(path, vault.WellKnown)

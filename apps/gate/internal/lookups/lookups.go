@@ -100,8 +100,8 @@ func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.E
 	return e
 }
 
-// RequireProved returns an error if the record is unproved, or is moving between countries.
-func RequireProved(p grant.Party) error {
+// RequireProvedRecord returns an error if the record is unproved, or is moving between countries.
+func RequireProvedRecord(p grant.Party) error {
 	switch {
 	case p.Unproved != nil:
 		return p.Unproved
@@ -188,12 +188,12 @@ func NewRateLimiter(perSecond, burstSeconds float64) *limit.RateLimiter {
 
 // ConsumeRateLimitToken charges one registry query to a client address's rate limit. It returns 0 if the query is allowed, or
 // else how long the address must wait.
-func (ps *Resolver) ConsumeRateLimitToken(client limit.Source) time.Duration {
+func (ps *Resolver) ConsumeRateLimitToken(client limit.ClientSource) time.Duration {
 	return ps.lookups.Take(client, 1, ps.now())
 }
 
 // AllowLookup charges the address like ConsumeRateLimitToken, and reports whether the query is allowed.
-func (ps *Resolver) AllowLookup(client limit.Source) bool {
+func (ps *Resolver) AllowLookup(client limit.ClientSource) bool {
 	return ps.ConsumeRateLimitToken(client) == 0
 }
 
@@ -209,7 +209,7 @@ func (ps *Resolver) LookUp(ctx context.Context, id registry.ID) *ResolvedRecord 
 
 	// Anybody can trigger the fresh query below, so limit its rate. If the query is skipped, the cached absence still expires
 	// within seconds.
-	var everybody limit.Source
+	var everybody limit.ClientSource
 	if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 		return p
 	}
@@ -267,7 +267,7 @@ func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *Resol
 	// Concurrent requests share one query. Any holder can trigger the query, so it is charged to the rate limit ps.rechecks.
 	result, _, _ := ps.refreshes.Do("epoch "+string(organisation.ID), func() (any, error) {
 		unknown := &ResolvedRecord{ID: organisation.ID, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, organisation.ID, 0)}}
-		var everybody limit.Source
+		var everybody limit.ClientSource
 		if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 			return unknown, nil
 		}

@@ -89,8 +89,8 @@ func (pv *Provider) NowUpperBound() time.Time {
 	return now
 }
 
-// RequireIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
-func (pv *Provider) RequireIdentity(ctx context.Context) error {
+// RequireKnownIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
+func (pv *Provider) RequireKnownIdentity(ctx context.Context) error {
 	if _, err := pv.Record(ctx); pv.Identity() == nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func (pv *Provider) RequireActive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return RequireProved(p.PartyIfFresh(MaxProofAge, pv.Now()))
+	return RequireProvedRecord(p.PartyIfFresh(MaxProofAge, pv.Now()))
 }
 
 // updateIdentity takes the issuer and the id of the gate's key from the provider's record, and stores them if they have
@@ -244,8 +244,8 @@ func (pv *Provider) awaitsKey() bool {
 	return pv.wantedKey().Public().Multikey() != pv.keyInUse().Public().Multikey()
 }
 
-// KeyWarnings returns a warning if the provider's record does not list the reloaded signing key.
-func (pv *Provider) KeyWarnings() []string {
+// KeyReloadWarnings returns a warning if the provider's record does not list the reloaded signing key.
+func (pv *Provider) KeyReloadWarnings() []string {
 	if !pv.awaitsKey() {
 		return nil
 	}

@@ -38,7 +38,7 @@ type Sweeper struct {
 	Eraser    *erase.Eraser
 	Meter     *accounts.UsageMeter
 	Cleanup   *erase.LeftoverDataCleaner
-	Retention *grants.Pruner
+	Retention *grants.OldGrantPruner
 	Now       func() time.Time
 
 	// failedAt maps a job's key to the time.Time of the job's last failure. It is kept only in memory, so that a wrong clock
@@ -63,10 +63,10 @@ func (m *Sweeper) RunAllDueMaintenance(ctx context.Context) error {
 	failures := []error{err}
 	failures = append(failures, m.RunDueJobs(ctx))
 	if m.Deleter.CheckDeletionAllowed(ctx) == nil {
-		failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedFiles))
+		failures = append(failures, m.Cleanup.CleanQueuedErasuresNow(ctx, rows.PrefixErasedFiles))
 	}
-	failures = append(failures, m.Cleanup.DrainQueue(ctx, rows.PrefixErasedRows))
-	failures = append(failures, m.DropExpiredAssertions(ctx))
+	failures = append(failures, m.Cleanup.CleanQueuedErasuresNow(ctx, rows.PrefixErasedRows))
+	failures = append(failures, m.DeleteExpiredSignInAssertions(ctx))
 	failures = append(failures, storewalk.RunStages(ctx, m.expiryStages()))
 	return errors.Join(failures...)
 }
@@ -88,9 +88,9 @@ func (m *Sweeper) expiryStages() []storewalk.Stage {
 	return append([]storewalk.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.ScanStages()...)
 }
 
-// DropExpiredAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the assertions
+// DeleteExpiredSignInAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the assertions
 // of the last few minutes.
-func (m *Sweeper) DropExpiredAssertions(ctx context.Context) error {
+func (m *Sweeper) DeleteExpiredSignInAssertions(ctx context.Context) error {
 	return storewalk.RunStages(ctx, []storewalk.Stage{m.dropExpired(rows.PrefixAssertion)})
 }
 
@@ -128,8 +128,8 @@ func (m *Sweeper) forgetOldFailures() {
 // failure.
 func (m *Sweeper) FlushJournal(ctx context.Context) error {
 	lastRetry := rows.TimeKey(m.Now().Add(retryJobAfter + grant.ClockSkew))
-	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
-		j := rows.ParseJob(key)
+	err := rows.ForEachRow(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
+		j := rows.ParseJobKey(key)
 		if j.Due > lastRetry {
 			return rows.ErrStopIteration
 		}
@@ -164,8 +164,8 @@ func (m *Sweeper) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ err
 	notYetDue := rows.TimeKey(m.Now().Add(time.Microsecond))
 	provedDue := rows.TimeKey(m.Provider.NowLowerBound())
 	filesOnHold := m.Deleter.CheckDeletionAllowed(ctx) != nil // the gate's readiness checks report the reason
-	err := rows.Each(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
-		j := rows.ParseJob(key)
+	err := rows.ForEachRow(ctx, m.Store, rows.PrefixJob, func(key string, _ rows.RawValue) error {
+		j := rows.ParseJobKey(key)
 		if j.Due >= notYetDue {
 			return rows.ErrStopIteration // keys sort by time
 		}
@@ -244,7 +244,7 @@ func (m *Sweeper) runJob(ctx context.Context, kind rows.JobKind, subject string)
 			return err
 		}
 		const requested = false // the item has expired; nobody asked for the purge
-		return m.Trash.Purge(ctx, subject, requested)
+		return m.Trash.PurgeItem(ctx, subject, requested)
 	case rows.JobDropUnused: // remove a strand's folder that was created but never used
 		return m.Folders.RemoveIfNeverUsed(ctx, subject)
 	case rows.JobAccept: // confirm to the registry that this vault hosts a public strand
@@ -276,7 +276,7 @@ func (m *Sweeper) runGrantJob(ctx context.Context, kind rows.JobKind, subject st
 	case rows.JobCopyEnding: // write the grant's revocation or replacement to the journal
 		return m.Journal.Append(journal.Entry{Ending: ending}.String())
 	case rows.JobReceipt: // sign the final receipt of a grant that has ended without one
-		if err := m.Provider.RequireIdentity(ctx); err != nil {
+		if err := m.Provider.RequireKnownIdentity(ctx); err != nil {
 			return err
 		}
 		_, err := m.Grants.EndGrant(ctx, ending)
@@ -296,7 +296,7 @@ func (m *Sweeper) queueErasure(ctx context.Context, queue string, w erase.Queued
 // dropExpired returns a stage that deletes the expired rows under a prefix. Each row's value is a Unix time, and the row is
 // deleted only once that time has passed on every gate's clock.
 func (m *Sweeper) dropExpired(prefix string) storewalk.Stage {
-	return storewalk.NewPrefixStage(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
+	return storewalk.NewRowScanStage(m.Store, prefix, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		var keys []string
 		cutoff := m.Provider.NowLowerBound().Add(-grant.ClockSkew).Unix()
 		for _, e := range page {

@@ -286,8 +286,8 @@ func (o *DeletionGuard) lookForRival(ctx context.Context, bucket storage.Heartbe
 	return nil
 }
 
-// Warnings returns the ownership warnings that gate.Gate.ReadinessChecks reports.
-func (o *DeletionGuard) Warnings(ctx context.Context) (warnings []string) {
+// ReadinessWarnings returns the ownership warnings that gate.Gate.ReadinessChecks reports.
+func (o *DeletionGuard) ReadinessWarnings(ctx context.Context) (warnings []string) {
 	if err := o.checkMayDeleteLocally(ctx); err != nil {
 		warnings = append(warnings, err.Error())
 	}

@@ -63,7 +63,7 @@ func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *D
 	check(t, os.WriteFile(path, []byte("dcann-revocations 1 none\n"), 0o600))
 	own, err := journal.Open(path, nil)
 	check(t, err)
-	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.StoreInfo{ID: "own"}, rollback.MarkerFile{})
+	guard, err := rollback.NewGuard(t.Context(), store, rollback.Options{}, own, rows.StoreInfo{ID: "own"}, rollback.LastRunMarker{})
 	check(t, err)
 	t.Cleanup(func() { check(t, guard.CloseFiles()) })
 

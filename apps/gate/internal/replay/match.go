@@ -50,7 +50,7 @@ func (m *matcher) addEntry(e journal.Entry) error {
 
 	hash := crc32.ChecksumIEEE([]byte(e.Subject))
 	m.named[hash%namedSlots] = true
-	return m.entries.Add(hash%spool.NumParts, e.String())
+	return m.entries.AppendLine(hash%spool.NumParts, e.String())
 }
 
 func (m *matcher) addRow(subject, key string) error {
@@ -58,12 +58,12 @@ func (m *matcher) addRow(subject, key string) error {
 	if !m.named[hash%namedSlots] {
 		return nil
 	}
-	return m.rows.Add(hash%spool.NumParts, subject+" "+key)
+	return m.rows.AppendLine(hash%spool.NumParts, subject+" "+key)
 }
 
 // addRows adds every account, customer, invitation and folder in the store.
 func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
-	err := rows.Each(ctx, s, rows.PrefixAccount, func(id string, _ rows.RawValue) error {
+	err := rows.ForEachRow(ctx, s, rows.PrefixAccount, func(id string, _ rows.RawValue) error {
 		if err := m.addRow(rows.HashedAlias(id), rows.PrefixAccount+id); err != nil || !m.erases {
 			return err
 		}
@@ -75,7 +75,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	if m.erases {
-		err := rows.EachUndamaged(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
+		err := rows.ForEachUndamagedRow(ctx, s, rows.PrefixCustomer, func(id string, c accounts.CustomerRow) error {
 			return m.addRow(c.JournalAlias(registry.ID(id)), rows.PrefixCustomer+id)
 		})
 		if err != nil {
@@ -84,7 +84,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	}
 
 	for _, prefix := range []string{rows.PrefixInvitation, rows.PrefixInvitationInfo} {
-		err := rows.Each(ctx, s, prefix, func(hash string, _ rows.RawValue) error {
+		err := rows.ForEachRow(ctx, s, prefix, func(hash string, _ rows.RawValue) error {
 			return m.addRow(accounts.InvitationJournalAlias(hash), prefix+hash)
 		})
 		if err != nil {
@@ -92,7 +92,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 		}
 	}
 
-	return rows.EachUndamaged(ctx, s, rows.PrefixStrandFolder, func(path string, p rows.Folder) error {
+	return rows.ForEachUndamagedRow(ctx, s, rows.PrefixStrandFolder, func(path string, p rows.Folder) error {
 		return m.addRow(p.JournalAlias(), rows.PrefixStrandFolder+path)
 	})
 }

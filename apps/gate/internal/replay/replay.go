@@ -226,7 +226,7 @@ func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry
 func (r *Replayer) purgeFolder(ctx context.Context, p rows.Folder, purge journal.Entry) error {
 	r.AppliedOthers++
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
-	err := rows.EachUndamaged(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+	err := rows.ForEachUndamagedRow(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
 		if d.Path != p.Path || d.Name == "" {
 			return nil
 		}
@@ -277,7 +277,7 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 
 	// Find the names behind the aliases, among the live files and in the trash.
 	found := map[string][]string{} // file name -> keys of its versions in the trash
-	err := rows.Each(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.RawValue) error {
+	err := rows.ForEachRow(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.RawValue) error {
 		if byName[rows.HashedAlias(subject, name)] != nil {
 			found[strings.Clone(name)] = nil
 		}
@@ -286,7 +286,7 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 	if err != nil {
 		return err
 	}
-	err = rows.EachUndamaged(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
+	err = rows.ForEachUndamagedRow(ctx, r.store, prefix, func(id string, d rows.TrashItem) error {
 		if d.Path == p.Path && byName[rows.HashedAlias(subject, d.Name)] != nil {
 			found[d.Name] = append(found[d.Name], prefix+id)
 		}

@@ -57,7 +57,7 @@ func lineOf(t *testing.T, text string) string {
 		entry.Name = rows.HashedAlias(entry.Subject, target.Name)
 		entry.Version = object
 	}
-	return fmt.Sprintf("\n%s %s ;\n", entry, journal.Checksum(entry.String()))
+	return fmt.Sprintf("\n%s %s ;\n", entry, journal.LineChecksum(entry.String()))
 }
 
 // fileStatus says whether the holder can read the file, or why not.

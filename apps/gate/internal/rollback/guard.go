@@ -93,7 +93,7 @@ type Options struct {
 
 // NewGuard returns a guard that owns the journal j. The lastRun argument is the marker file, in which the gate's previous run
 // saved its stamps. That run may have used a different store.
-func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.StoreInfo, lastRun MarkerFile) (*Guard, error) {
+func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, storeRow rows.StoreInfo, lastRun LastRunMarker) (*Guard, error) {
 	gd := &Guard{
 		Rows:    s.Rows,
 		journal: j,
@@ -143,7 +143,7 @@ func (gd *Guard) KeepMarkerFileUpdated(ctx context.Context) { gd.stamps.saveLoop
 // Stop writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
 // replay.
 func (gd *Guard) Stop() error {
-	ctx, cancel := context.WithTimeout(context.Background(), VerificationWaitTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), MaxWaitForRollbackCheck)
 	defer cancel()
 
 	_ = gd.withCheckLock(ctx, func() error { gd.closing = true; return nil })
@@ -169,15 +169,15 @@ func (gd *Guard) generation() uint64 {
 var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
 	Detail: "the vault is comparing its store with its journal; try again later"}
 
-// VerificationWaitTimeout is how long a request waits for a verification that another goroutine is running.
-const VerificationWaitTimeout = 5 * time.Second
+// MaxWaitForRollbackCheck is how long a request waits for a verification that another goroutine is running.
+const MaxWaitForRollbackCheck = 5 * time.Second
 
 func (gd *Guard) withCheckLock(ctx context.Context, fn func() error) error {
 	select {
 	case gd.checkLock <- struct{}{}:
 		defer func() { <-gd.checkLock }()
 		return fn()
-	case <-time.After(VerificationWaitTimeout):
+	case <-time.After(MaxWaitForRollbackCheck):
 		return errVerifying
 	case <-ctx.Done():
 		return ctx.Err()
@@ -198,9 +198,9 @@ func (gd *Guard) ensureVerified(ctx context.Context) error {
 	})
 }
 
-// ReadFromVerifiedStore calls read(), and then makes sure that the store is verified. If read() may have seen a rolled-back
-// store, ReadFromVerifiedStore calls it again.
-func (gd *Guard) ReadFromVerifiedStore(ctx context.Context, read func() error) error {
+// ReadWithRollbackCheck calls read(), and then makes sure that the store is verified. If read() may have seen a rolled-back
+// store, ReadWithRollbackCheck calls it again.
+func (gd *Guard) ReadWithRollbackCheck(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
 		err := read()

@@ -14,7 +14,7 @@ func (gd *Guard) RestoreState() *RestoreState { return gd.state.Load() }
 // LastRestoreUnix returns the Unix time of the last restore or rollback, or 0.
 func (gd *Guard) LastRestoreUnix() int64 { return gd.state.Load().restored }
 
-// LastWriteUnixMicro returns when the gate last wrote customer data, in the format of MarkerFile.LastWrite.
+// LastWriteUnixMicro returns when the gate last wrote customer data, in the format of LastRunMarker.LastWrite.
 func (gd *Guard) LastWriteUnixMicro() int64 { return gd.stamps.lastWrite.Load() }
 
 // LastCommitStamp returns the last committed stamp of the guard's own updates, such as heartbeats.

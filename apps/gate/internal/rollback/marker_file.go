@@ -16,7 +16,7 @@ import (
 // A gate must notice at startup if its store is the wrong one, or has lost commits (a rollback). The store alone cannot reveal
 // that. So the gate keeps a few facts about the store in a separate marker file, and compares them with the store when it starts.
 
-// MarkerFile is the content of the marker file, *.seen, which is stored next to the revocation journal.
+// LastRunMarker is the content of the marker file, *.seen, which is stored next to the revocation journal.
 //
 // The file is overwritten in place and synced only at startup, so after a crash it may lag behind the store. The lag raises no
 // false alarm, because the gate rejects only a store that is behind the file.
@@ -25,7 +25,7 @@ import (
 //
 //	1 <journal ID> <store ID> <restored> <stamp>... <CRC-32 of the preceding fields>
 //	<LastWrite> <CRC-32 of the first line's CRC and LastWrite>
-type MarkerFile struct {
+type LastRunMarker struct {
 	store    string // the store's id; empty if the file is missing or damaged
 	restored int64  // the time of the last restore that the gate knows of, in Unix seconds
 
@@ -41,7 +41,7 @@ type MarkerFile struct {
 	LastWrite int64
 }
 
-// UnknownLastWriteTime is the MarkerFile.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any
+// UnknownLastWriteTime is the LastRunMarker.LastWrite value for a write at an unknown time. It is the smallest non-zero time, so any
 // restore or migration is treated as later than the write.
 const UnknownLastWriteTime = 1
 
@@ -49,8 +49,8 @@ const UnknownLastWriteTime = 1
 const markerSuffix = ".seen"
 
 // ReadMarkerFile reads the marker file of the journal with this path and ID. If the file is missing, damaged or belongs to
-// another journal, it returns a zero MarkerFile and no error. The only error is a failure to read the file.
-func ReadMarkerFile(journalPath, journalID string) (marker MarkerFile, _ error) {
+// another journal, it returns a zero LastRunMarker and no error. The only error is a failure to read the file.
+func ReadMarkerFile(journalPath, journalID string) (marker LastRunMarker, _ error) {
 	text, err := os.ReadFile(journalPath + markerSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		return marker, nil
@@ -66,7 +66,7 @@ func ReadMarkerFile(journalPath, journalID string) (marker MarkerFile, _ error) 
 	}
 	sum := fields[len(fields)-1]
 	fields = fields[:len(fields)-1]
-	if fields[0] != "1" || fields[1] != journalID || sum != journal.Checksum(strings.Join(fields, " ")) {
+	if fields[0] != "1" || fields[1] != journalID || sum != journal.LineChecksum(strings.Join(fields, " ")) {
 		return marker, err
 	}
 
@@ -74,28 +74,28 @@ func ReadMarkerFile(journalPath, journalID string) (marker MarkerFile, _ error) 
 		n, _ := strconv.ParseInt(text, 10, 64) // cannot fail, since the checksum is right
 		return n
 	}
-	marker = MarkerFile{store: fields[2], restored: number(fields[3]), LastWrite: UnknownLastWriteTime}
+	marker = LastRunMarker{store: fields[2], restored: number(fields[3]), LastWrite: UnknownLastWriteTime}
 	for _, stamp := range fields[4:] {
 		marker.stamps = append(marker.stamps, number(stamp))
 	}
 
 	// Without a valid second line, LastWrite stays UnknownLastWriteTime.
-	if second := strings.Fields(rest); len(second) >= 2 && second[1] == journal.Checksum(sum+second[0]) {
+	if second := strings.Fields(rest); len(second) >= 2 && second[1] == journal.LineChecksum(sum+second[0]) {
 		marker.LastWrite = number(second[0])
 	}
 	return marker, nil
 }
 
-func (f MarkerFile) encode(journalID string) []byte {
+func (f LastRunMarker) encode(journalID string) []byte {
 	first := fmt.Sprintf("1 %s %s %d %s", journalID, f.store, f.restored, strings.Trim(fmt.Sprint(f.stamps), "[]"))
-	sum := journal.Checksum(first)
+	sum := journal.LineChecksum(first)
 	written := strconv.FormatInt(f.LastWrite, 10)
-	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.Checksum(sum+written))
+	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.LineChecksum(sum+written))
 }
 
-// MarkerFileOf reads the journal's marker file. If there is no such file but the journal has entries, the gate must have had
+// ReadMarkerFileOfJournal reads the journal's marker file. If there is no such file but the journal has entries, the gate must have had
 // customers, so LastWrite is set to UnknownLastWriteTime.
-func MarkerFileOf(j *journal.File) (MarkerFile, error) {
+func ReadMarkerFileOfJournal(j *journal.File) (LastRunMarker, error) {
 	marker, err := ReadMarkerFile(j.Path(), j.ID())
 	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
 	if marker.store == "" && journal.ReadEntries(j.LinesAfter(0), stopAtFirst) == rows.ErrStopIteration {
@@ -108,7 +108,7 @@ func MarkerFileOf(j *journal.File) (MarkerFile, error) {
 //
 // A store with a new ID can still have the data, if it was migrated from the old store or restored from a backup. Such a store is
 // accepted if the migration or restore happened after the gate's last write.
-func (f MarkerFile) IsDataMissingFrom(storeRow rows.StoreInfo) bool {
+func (f LastRunMarker) IsDataMissingFrom(storeRow rows.StoreInfo) bool {
 	switch {
 	case f.LastWrite == 0 || f.store == storeRow.StoreID(): // there is no data to lose, or the store is the same
 		return false

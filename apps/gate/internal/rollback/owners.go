@@ -33,7 +33,7 @@ func readOwners(t *rows.Txn, storeID string) (journals []string, stored bool) {
 
 // knownJournals returns the ids of all journals whose gates have written a heartbeat, sorted.
 func knownJournals(t *rows.Txn) (ids []string) {
-	for _, heartbeat := range rows.Scan[rows.RawValue](t, rows.PrefixHeartbeat, "", rows.NoLimit) {
+	for _, heartbeat := range rows.Scan[rows.RawValue](t, rows.PrefixHeartbeat, "", rows.NoRowLimit) {
 		ids = append(ids, heartbeat.Key)
 	}
 	return ids

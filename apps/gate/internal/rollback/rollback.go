@@ -261,7 +261,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 func (gd *Guard) awaitJournals(t *rows.Txn, past *LossHistory, restored int64) (lostSince int64) {
 	// This gate's writes survived up to its last heartbeat in the store, so the loss began after that time. If the store has no
 	// heartbeat from this gate, use the oldest heartbeat of any gate.
-	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", rows.NoLimit)
+	heartbeats := rows.Scan[int64](t, rows.PrefixHeartbeat, "", rows.NoRowLimit)
 	if !t.Get(rows.PrefixHeartbeat+gd.journal.ID(), &lostSince) && len(heartbeats) > 0 {
 		oldest := slices.MinFunc(heartbeats, func(a, b rows.KeyValue[int64]) int { return int(a.Value - b.Value) })
 		lostSince = oldest.Value

@@ -40,23 +40,23 @@ func storeWith(t *testing.T, content map[string]any) rows.Store {
 
 func TestMarkerFileDetectsWrongStore(t *testing.T) {
 	const written = 100_000_000 // Unix time 100, in microseconds
-	marker := MarkerFile{store: "own", LastWrite: written}
+	marker := LastRunMarker{store: "own", LastWrite: written}
 
 	for name, test := range map[string]struct {
-		marker MarkerFile
+		marker LastRunMarker
 		store  rows.StoreInfo
 		wrong  bool
 	}{
 		"the same store":            {marker, rows.StoreInfo{ID: "own"}, false},
 		"another store":             {marker, rows.StoreInfo{ID: "other"}, true},
-		"nothing was written":       {MarkerFile{store: "own"}, rows.StoreInfo{ID: "other"}, false},
-		"an unknown time":           {MarkerFile{store: "own", LastWrite: UnknownLastWriteTime}, rows.StoreInfo{ID: "other"}, true},
+		"nothing was written":       {LastRunMarker{store: "own"}, rows.StoreInfo{ID: "other"}, false},
+		"an unknown time":           {LastRunMarker{store: "own", LastWrite: UnknownLastWriteTime}, rows.StoreInfo{ID: "other"}, true},
 		"restored after the write":  {marker, rows.StoreInfo{ID: "other", Restored: 100}, false},
 		"restored before the write": {marker, rows.StoreInfo{ID: "other", Restored: 99}, true},
 		"migrated with the write":   {marker, rows.StoreInfo{ID: "other", Migrated: written}, false},
 		"migrated without it":       {marker, rows.StoreInfo{ID: "other", Migrated: written - 1, Restored: 200}, true},
-		"no file, an empty store":   {MarkerFile{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{}, true},
-		"no file, a used store":     {MarkerFile{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{Secret: []byte("used")}, false},
+		"no file, an empty store":   {LastRunMarker{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{}, true},
+		"no file, a used store":     {LastRunMarker{LastWrite: UnknownLastWriteTime}, rows.StoreInfo{Secret: []byte("used")}, false},
 	} {
 		if got := test.marker.IsDataMissingFrom(test.store); got != test.wrong {
 			t.Errorf("%s: DataMissingFrom is %t, want %t", name, got, test.wrong)
@@ -111,7 +111,7 @@ func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 
 			noEntries := func(context.Context, rows.Store, io.Reader, map[string]bool) (int, error) { return 0, nil }
 			options := Options{Replay: noEntries, Now: func() time.Time { return now }, Log: log}
-			guard, err := NewGuard(t.Context(), store, options, own, storeRow, MarkerFile{store: "store", stamps: []int64{5}})
+			guard, err := NewGuard(t.Context(), store, options, own, storeRow, LastRunMarker{store: "store", stamps: []int64{5}})
 			check(t, err)
 			defer func() { check(t, guard.CloseFiles()) }()
 			guard.stopped = test.stopped

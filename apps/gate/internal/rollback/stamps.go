@@ -67,7 +67,7 @@ func (s *stamps) save() error {
 		return nil
 	}
 	seen, restored := s.snapshot()
-	_, err := s.file.WriteAt(MarkerFile{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
+	_, err := s.file.WriteAt(LastRunMarker{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
 	return err
 }
 
@@ -159,7 +159,7 @@ func StoredCommitStamp(t *rows.Txn, journalID string) (stamp int64) {
 // commit would look like a rollback.
 func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	stored := map[string]int64{}
-	for _, e := range rows.Scan[int64](t, s.prefix(), "", rows.NoLimit) {
+	for _, e := range rows.Scan[int64](t, s.prefix(), "", rows.NoRowLimit) {
 		stored[e.Key] = e.Value
 	}
 

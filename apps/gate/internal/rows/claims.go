@@ -36,8 +36,8 @@ const (
 	ClaimReleased ClaimState = "released"
 )
 
-// IsHeld reports whether the claim was recorded, and not released.
-func (c FolderClaim) IsHeld() bool { return c.State != "" && c.State != ClaimReleased }
+// IsInForce reports whether the claim was recorded, and not released.
+func (c FolderClaim) IsInForce() bool { return c.State != "" && c.State != ClaimReleased }
 
 // UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. The path lists the hashes
 // of the folder's ancestors, and then the folder's own hash. A folder's alias is therefore a prefix of the aliases of its
@@ -69,10 +69,10 @@ func (t *Txn) PutClaim(c FolderClaim) {
 	}
 }
 
-// ClaimsOf returns the claims that a passport holds.
-func (t *Txn) ClaimsOf(passport registry.ID) (held []FolderClaim) {
-	for _, e := range Scan[FolderClaim](t, PrefixClaim+PassportAlias(passport)+"/", "", NoLimit) {
-		if e.Value.IsHeld() {
+// FolderClaimsOf returns the claims that a passport holds.
+func (t *Txn) FolderClaimsOf(passport registry.ID) (held []FolderClaim) {
+	for _, e := range Scan[FolderClaim](t, PrefixClaim+PassportAlias(passport)+"/", "", NoRowLimit) {
+		if e.Value.IsInForce() {
 			held = append(held, e.Value)
 		}
 	}

@@ -43,8 +43,8 @@ type Job struct {
 	Subject string
 }
 
-// ParseJob parses the key of a job's row, without PrefixJob.
-func ParseJob(key string) Job {
+// ParseJobKey parses the key of a job's row, without PrefixJob.
+func ParseJobKey(key string) Job {
 	when, rest, _ := strings.Cut(key, "/")
 	kind, subject, _ := strings.Cut(rest, "/")
 	return Job{Key: key, Due: when, Kind: JobKind(kind), Subject: subject}
@@ -66,16 +66,16 @@ func (t *Txn) ScheduleJob(due time.Time, kind JobKind, subject string) string {
 	return key
 }
 
-// LeaseTTL is how long a lease stays valid after its last renewal.
-const LeaseTTL = 10 * time.Minute
+// TaskLeaseTTL is how long a lease stays valid after its last renewal.
+const TaskLeaseTTL = 10 * time.Minute
 
-// Lease records which gate is running a background task. It only prevents duplicate work, so a wrong clock does no harm.
-type Lease struct {
+// TaskLease records which gate is running a background task. It only prevents duplicate work, so a wrong clock does no harm.
+type TaskLease struct {
 	Journal string // the ID of the gate's revocation journal, which identifies the gate
 	Renewed int64
 }
 
 // IsHeldByAnotherGate reports whether another gate holds an unexpired lease. ownJournalID identifies the calling gate.
-func (l Lease) IsHeldByAnotherGate(ownJournalID string, now time.Time) bool {
-	return l.Journal != ownJournalID && now.Sub(time.Unix(l.Renewed, 0)).Abs() < LeaseTTL
+func (l TaskLease) IsHeldByAnotherGate(ownJournalID string, now time.Time) bool {
+	return l.Journal != ownJournalID && now.Sub(time.Unix(l.Renewed, 0)).Abs() < TaskLeaseTTL
 }

@@ -17,7 +17,7 @@ func leftoversKey(alias, folder string) string { return PrefixLeftovers + alias 
 
 // LeftoverFoldersOf returns a passport's PrefixLeftovers rows, keyed by upstream folder.
 func (t *Txn) LeftoverFoldersOf(passport registry.ID) []KeyValue[LeftoverFilesReason] {
-	return Scan[LeftoverFilesReason](t, leftoversKey(PassportAlias(passport), ""), "", NoLimit)
+	return Scan[LeftoverFilesReason](t, leftoversKey(PassportAlias(passport), ""), "", NoRowLimit)
 }
 
 // RecordLeftoverFolder records that an upstream folder may still contain a passport's files.
@@ -69,7 +69,7 @@ func (t *Txn) FindOverlappingLeftoverFolder(folder string) (ownerAlias, leftover
 // omits upstream folders that are in use again.
 func (t *Txn) UnusedLeftoverFolders(passport registry.ID) (folders []Folder) {
 	for _, e := range t.LeftoverFoldersOf(passport) {
-		if !t.UpstreamFolderInUse(e.Key) {
+		if !t.IsUpstreamFolderInUse(e.Key) {
 			folders = append(folders, Folder{Holder: passport, Path: e.Key})
 		}
 	}

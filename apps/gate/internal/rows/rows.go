@@ -89,8 +89,8 @@ const (
 	// The key PrefixJournalOffset + journal ID holds an offset in that journal. The store has all entries up to the offset. The
 	// same key followed by "/" + slot holds a stamp.
 	PrefixJournalOffset  = "w/"
-	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.Row
-	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when grants.Pruner next checks the grant
+	PrefixDamage         = "x/"  // + the key of a live or deleted file: damage.DamagedFileRow
+	PrefixStripped       = "y/"  // + ID of an erased customer's grant: when grants.OldGrantPruner next checks the grant
 	PrefixUpstreamFolder = "z/"  // + path: the upstream folder's name, if that name is not a valid path
 	PrefixUnaccepted     = "za/" // + passport + "/" + path: the folder's strand still needs a new acceptance
 	PrefixClaim          = "zc/" // + alias of a passport + "/" + alias of a folder at the upstream: FolderClaim
@@ -122,7 +122,7 @@ type IntegrityCheckProgress struct {
 	Began   int64
 	Size    Usage // the vault's size when the pass began
 	Checked int64 // number of files
-	Lease   Lease
+	Lease   TaskLease
 }
 
 // CheckFormatVersion returns an error if version is above maxVersion, the highest that this release can read. The
@@ -390,7 +390,7 @@ func (t *Txn) FolderOf(holder registry.ID, folderPath string) (p Folder, ok bool
 
 // FoldersOf returns all folders of a passport, including deleted ones.
 func (t *Txn) FoldersOf(holder registry.ID) (folders []Folder) {
-	for _, e := range Scan[RawValue](t, PrefixHolderFolder+string(holder)+"/", "", NoLimit) {
+	for _, e := range Scan[RawValue](t, PrefixHolderFolder+string(holder)+"/", "", NoRowLimit) {
 		if p := (Folder{}); t.Get(PrefixStrandFolder+e.Key, &p) {
 			folders = append(folders, p)
 		}

@@ -107,10 +107,10 @@ func (s Store) Update(ctx context.Context, lockName registry.ID, fn func(*Txn) e
 	}
 
 	for _, key := range t.toCount {
-		s.CountQueue.Trigger(key)
+		s.CountQueue.RequestRun(key)
 	}
 	for _, company := range t.toNotify {
-		s.NoticeQueue.Trigger(string(company))
+		s.NoticeQueue.RequestRun(string(company))
 	}
 	return nil
 }
@@ -132,8 +132,8 @@ func (t *Txn) DeletePageWithPrefix(prefix string) bool {
 // KeyValue is a scanned row. Its key is relative to the scanned prefix.
 type KeyValue[V any] = storage.KeyValue[V]
 
-// NoLimit makes Scan return all rows.
-const NoLimit = 1 << 30
+// NoRowLimit makes Scan return all rows.
+const NoRowLimit = 1 << 30
 
 // Scan returns at most limit rows with the prefix. It starts after the row whose key is keyPrefix+afterKey.
 func Scan[V any](t *Txn, keyPrefix, afterKey string, limit int) []KeyValue[V] {
@@ -146,9 +146,9 @@ type RawValue = cbor.RawMessage
 // PageSize is the number of rows that are read or changed at once.
 const PageSize = 1000
 
-// Each calls fn for every row with the prefix, and stops at the first error. fn runs outside any transaction, so it may use the
+// ForEachRow calls fn for every row with the prefix, and stops at the first error. fn runs outside any transaction, so it may use the
 // store.
-func Each[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
+func ForEachRow[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
 		batch, err := ReadPage[V](ctx, s, prefix, after, PageSize)
 		if err != nil {
@@ -178,9 +178,9 @@ func IgnoreStopIteration(err error) error {
 	return err
 }
 
-// EachUndamaged is like Each, but skips damaged rows, so that one of them cannot block the work on the others.
-func EachUndamaged[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
-	return Each(ctx, s, prefix, func(key string, value RawValue) error {
+// ForEachUndamagedRow is like ForEachRow, but skips damaged rows, so that one of them cannot block the work on the others.
+func ForEachUndamagedRow[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
+	return ForEachRow(ctx, s, prefix, func(key string, value RawValue) error {
 		var v V
 		if cbor.Unmarshal(value, &v) != nil {
 			return nil

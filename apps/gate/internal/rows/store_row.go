@@ -17,7 +17,7 @@ type StoreInfo struct {
 	Restoring bool  // a restore has begun and not finished
 	Rehearsal bool  `cbor:",omitempty"` // the unfinished restore is a test restore, which never finishes
 	// Migrated is the time of the last write that a migration copied. It is in Unix microseconds, like
-	// rollback.MarkerFile.LastWrite.
+	// rollback.LastRunMarker.LastWrite.
 	Migrated int64 `cbor:",omitempty"`
 
 	ID     string         `cbor:",omitempty"` // the store's ID; set only after an upgrade has replaced Secret
@@ -51,7 +51,7 @@ func (r *StoreInfo) UpgradeFormat() {
 
 	r.Format = FormatSecrets
 	r.ID = r.StoreID()
-	r.Secret = NewSecret()
+	r.Secret = NewTokenSecret()
 }
 
-func NewSecret() []byte { return []byte(rand.Text() + rand.Text()) }
+func NewTokenSecret() []byte { return []byte(rand.Text() + rand.Text()) }

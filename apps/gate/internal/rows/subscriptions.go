@@ -21,16 +21,16 @@ type GrantChangeCount struct {
 	Cursor string // key of the grant's entry in the company's grant feed
 }
 
-// SubscribeGrant subscribes a grant to each folder that it covers. Call it only for a grant with the "subscribe" action.
-func (t *Txn) SubscribeGrant(grantName grant.Name, c *grant.Content) {
+// SubscribeGrantToFolders subscribes a grant to each folder that it covers. Call it only for a grant with the "subscribe" action.
+func (t *Txn) SubscribeGrantToFolders(grantName grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Put(prefixSubscriber+path+" "+string(grantName), true)
 	}
 }
 
-// UnsubscribeGrant undoes SubscribeGrant. Changes that were already counted stay in the grant feed, because a company that polls
+// UnsubscribeGrantFromFolders undoes SubscribeGrantToFolders. Changes that were already counted stay in the grant feed, because a company that polls
 // late must still learn of a change made before the grant was replaced.
-func (t *Txn) UnsubscribeGrant(grantName grant.Name, c *grant.Content) {
+func (t *Txn) UnsubscribeGrantFromFolders(grantName grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Delete(prefixSubscriber + path + " " + string(grantName))
 		t.Delete(PrefixUncounted + path + " " + string(grantName))
@@ -39,7 +39,7 @@ func (t *Txn) UnsubscribeGrant(grantName grant.Name, c *grant.Content) {
 
 // subscribersOf returns the keys, under prefixSubscriber, of the live grants that cover a file.
 func (t *Txn) subscribersOf(at FileLocation) (keys []string) {
-	for _, e := range Scan[RawValue](t, prefixSubscriber+at.Path+" ", "", NoLimit) {
+	for _, e := range Scan[RawValue](t, prefixSubscriber+at.Path+" ", "", NoRowLimit) {
 		var row Grant
 		if GetCached(t, PrefixGrant+e.Key, &row) && row.IsActiveOrPaused() && row.Content.Shows(at.Name) {
 			keys = append(keys, at.Path+" "+e.Key)

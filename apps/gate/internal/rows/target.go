@@ -66,8 +66,8 @@ func (t *Txn) UpstreamFolderName(folderPath string) string {
 	return folderPath
 }
 
-// UpstreamFolderInUse reports whether a strand uses this upstream folder, one of its parents, or a folder inside it.
-func (t *Txn) UpstreamFolderInUse(folder string) bool {
+// IsUpstreamFolderInUse reports whether a strand uses this upstream folder, one of its parents, or a folder inside it.
+func (t *Txn) IsUpstreamFolderInUse(folder string) bool {
 	for _, prefix := range []string{PrefixStrandFolder, PrefixFolderPath} {
 		for above := range PathPrefixes(folder + "/") {
 			if t.Get(prefix+above, new(RawValue)) {

@@ -30,8 +30,8 @@ type extent struct {
 	size   int
 }
 
-// Add appends a line to a partition. The line must not contain a newline.
-func (s *Spool) Add(partition uint32, line string) error {
+// AppendLine appends a line to a partition. The line must not contain a newline.
+func (s *Spool) AppendLine(partition uint32, line string) error {
 	s.buffers[partition] = append(s.buffers[partition], line...)
 	s.buffers[partition] = append(s.buffers[partition], '\n')
 	s.buffered += len(line) + 1

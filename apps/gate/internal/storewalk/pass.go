@@ -49,14 +49,14 @@ type PassState struct {
 	Stage           int
 	After           string
 	Items           int64
-	Lease           rows.Lease
+	Lease           rows.TaskLease
 }
 
 // FailClosed makes the pass begin again if its row is damaged.
 func (r *PassState) FailClosed() { *r = PassState{} }
 
-// Running reports whether a run has begun and not finished.
-func (r PassState) Running() bool { return r.Goal != "" && r.Finished == 0 }
+// IsRunning reports whether a run has begun and not finished.
+func (r PassState) IsRunning() bool { return r.Goal != "" && r.Finished == 0 }
 
 // RunStages runs stages at full speed, and stores no position.
 func RunStages(ctx context.Context, stages []Stage) error {
@@ -75,8 +75,8 @@ func PauseBetweenPages(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// NewPrefixStage returns a stage that calls visit for each page of the rows with a prefix.
-func NewPrefixStage(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.RawValue]) error) Stage {
+// NewRowScanStage returns a stage that calls visit for each page of the rows with a prefix.
+func NewRowScanStage(s rows.Store, prefix string, visit func(context.Context, []rows.KeyValue[rows.RawValue]) error) Stage {
 	return func(ctx context.Context, after string, step ProgressFunc) error {
 		for {
 			page, err := rows.ReadPage[rows.RawValue](ctx, s, prefix, after, rows.PageSize)
@@ -130,7 +130,7 @@ func (r *Runner) StartOrResume(ctx context.Context) error {
 	}
 
 	if claimed { // release the lease, so that a healthy gate can take over
-		r.row.Lease = rows.Lease{}
+		r.row.Lease = rows.TaskLease{}
 		_ = r.write(ctx) // if this fails, the lease still expires
 		r.retryAt = time.Now().Add(2 * r.Poll)
 	}
@@ -145,7 +145,7 @@ func (r *Runner) claim(ctx context.Context) (bool, error) {
 	}
 
 	r.row = r.stored
-	if !r.row.Running() {
+	if !r.row.IsRunning() {
 		goal, err := r.Due(ctx, r.row)
 		if goal == "" || err != nil {
 			return false, err
@@ -198,7 +198,7 @@ func (r *Runner) step(ctx context.Context, after string, items int) error {
 
 // save stores the row and renews the lease, unless another gate or a rollback has changed the row.
 func (r *Runner) save(ctx context.Context) error {
-	r.row.Lease = rows.Lease{Journal: r.Journal, Renewed: r.Now().Unix()}
+	r.row.Lease = rows.TaskLease{Journal: r.Journal, Renewed: r.Now().Unix()}
 	return r.write(ctx)
 }
 

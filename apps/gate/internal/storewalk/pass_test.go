@@ -57,8 +57,8 @@ func TestStoreWalkIsThrottledAndResumable(t *testing.T) {
 			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
 			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
 			// 300 of the 1,000 pages are left, plus those that were visited after a position was last saved.
-			{name: "another gate after the lease", journal: "b", pause: rows.LeaseTTL, life: time.Hour, least: 300, most: 410},
-			{name: "after the end", journal: "a", pause: rows.LeaseTTL, life: time.Hour, least: 0, most: 0},
+			{name: "another gate after the lease", journal: "b", pause: rows.TaskLeaseTTL, life: time.Hour, least: 300, most: 410},
+			{name: "after the end", journal: "a", pause: rows.TaskLeaseTTL, life: time.Hour, least: 0, most: 0},
 		} {
 			time.Sleep(c.pause)
 			visits := 0

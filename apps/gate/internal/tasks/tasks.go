@@ -23,8 +23,8 @@ func NewQueue() *Queue {
 	return &Queue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }
 
-// Trigger requests a run for taskKey that begins after this call. It never blocks. It does nothing if the queue is nil.
-func (q *Queue) Trigger(taskKey string) {
+// RequestRun requests a run for taskKey that begins after this call. It never blocks. It does nothing if the queue is nil.
+func (q *Queue) RequestRun(taskKey string) {
 	if q == nil {
 		return
 	}

@@ -8,7 +8,7 @@ import (
 func TestQueueDropsKeysBeyondLimit(t *testing.T) {
 	ts := NewQueue()
 	for i := range 2 * maxTasks {
-		ts.Trigger(strconv.Itoa(i))
+		ts.RequestRun(strconv.Itoa(i))
 	}
 	if len(ts.pending) != maxTasks {
 		t.Errorf("%d tasks wait, want %d", len(ts.pending), maxTasks)

@@ -29,9 +29,9 @@ type BearerToken struct {
 	Expires int64 // Unix time
 }
 
-// Grant returns the grant ID in the token's scope. It returns false if the token is not scoped to a single grant, such as a
+// GrantName returns the grant ID in the token's scope. It returns false if the token is not scoped to a single grant, such as a
 // holder's token for their own data.
-func (b BearerToken) Grant() (grant.Name, bool) {
+func (b BearerToken) GrantName() (grant.Name, bool) {
 	text, ok := strings.CutPrefix(string(b.Scope), vault.ScopePrefix)
 	if !ok {
 		return "", false

@@ -31,7 +31,7 @@ const MaxProofAgeDuringOutage = 24 * time.Hour
 // UnauthenticatedCaller is the sender of a request, before authentication.
 type UnauthenticatedCaller struct {
 	Authorization string // the Authorization header
-	From          limit.Source
+	From          limit.ClientSource
 }
 
 // AuthenticatedCaller is a holder or a company with a valid token.
@@ -112,7 +112,7 @@ func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, fr
 }
 
 // VerifyTokenKey checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.Source, freshness ProofFreshness,
+func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.ClientSource, freshness ProofFreshness,
 	token BearerToken) (caller *AuthenticatedCaller, err error) {
 	caller = &AuthenticatedCaller{Token: token, Holder: token.Scope == vault.ScopeHolder}
 	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(token.client), &caller.Account); err != nil {
@@ -128,7 +128,7 @@ func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.Source, fres
 	}
 
 	keys := caller.PartyIfFresh(lookups.MaxProofAge, tk.Now())
-	err = lookups.RequireProved(keys)
+	err = lookups.RequireProvedRecord(keys)
 	if freshness == LastProof {
 		keys, err = lastKeys(caller.ResolvedRecord, caller.Account, tk.Now())
 	}
@@ -155,7 +155,7 @@ func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.Source, fres
 // in the account if this gate's cached record is unproved, or if the account has a newer version.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.PartyIfFresh(MaxProofAgeDuringOutage, now)
-	err := lookups.RequireProved(keys)
+	err := lookups.RequireProvedRecord(keys)
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= MaxProofAgeDuringOutage
 	if storedIsRecent && (err != nil || p.IsOlderThanStoredVersion(a)) {

@@ -32,7 +32,7 @@ func FuzzParseToken(f *testing.F) {
 		f.Fatal(err)
 	}
 	replay := func(context.Context, rows.Store, io.Reader, map[string]bool) (int, error) { return 0, nil }
-	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now, Replay: replay}, own, row, rollback.MarkerFile{})
+	guard, err := rollback.NewGuard(f.Context(), s, rollback.Options{Now: now, Replay: replay}, own, row, rollback.LastRunMarker{})
 	if err != nil {
 		f.Fatal(err)
 	}

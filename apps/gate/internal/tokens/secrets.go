@@ -45,7 +45,7 @@ type cachedSecrets struct {
 // load reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.
 func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 	var fresh cachedSecrets
-	err := ts.Guard.ReadFromVerifiedStore(ctx, func() error {
+	err := ts.Guard.ReadWithRollbackCheck(ctx, func() error {
 		fresh = cachedSecrets{read: time.Now(), state: ts.Guard.RestoreState()}
 		_, err := ts.Store.Read(ctx, rows.KeyGate, &fresh.row)
 		return err
@@ -132,7 +132,7 @@ func (ts *Secrets) SigningKey(ctx context.Context) (key []byte, _ error) {
 		}
 
 		// Keep the previous secret even if it has expired by this gate's clock, because another gate's clock may lag.
-		key = rows.NewSecret()
+		key = rows.NewTokenSecret()
 		last := row.Tokens[:min(1, len(row.Tokens))]
 		row.Tokens = append([]rows.TokenSecret{{Key: key, Made: ts.Now().Unix()}}, last...)
 	})

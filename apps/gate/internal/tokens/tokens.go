@@ -42,7 +42,7 @@ type Request struct {
 	Scope     vault.Scope
 	Assertion *grant.Assertion
 	Issuer    string
-	From      limit.Source
+	From      limit.ClientSource
 	// GrantText is the client's copy of the signed grant, which lostEnding uses. It is optional, and has not been verified.
 	GrantText string
 }
@@ -52,7 +52,7 @@ func (tk *Service) Issue(ctx context.Context, req Request) (token vault.Token, e
 	token = vault.Token{TokenType: "Bearer", ExpiresIn: int64(Lifetime / time.Second)}
 	b := BearerToken{Scope: req.Scope, client: req.Assertion.Client, Expires: tk.Now().Add(Lifetime).Unix()}
 
-	if name, ok := b.Grant(); ok {
+	if name, ok := b.GrantName(); ok {
 		b.Key, err = tk.forGrant(ctx, name, req, &token)
 	} else {
 		b.Key, err = tk.authenticate(ctx, req.From, req.Assertion, req.Scope)
@@ -153,7 +153,7 @@ func (tk *Service) allowedNow(ctx context.Context, name grant.Name, key jws.Mult
 }
 
 // authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.
-func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
+func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a *grant.Assertion,
 	scope vault.Scope) (jws.Multikey, error) {
 	var known rows.Account
 	found, err := tk.Store.Read(ctx, rows.PrefixAccount+string(a.Client), &known)
@@ -178,7 +178,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unproved := lookups.RequireProved(p.PartyIfFresh(MaxProofAgeDuringOutage, tk.Now())); err != nil && unproved != nil && !p.Missing {
+		if unproved := lookups.RequireProvedRecord(p.PartyIfFresh(MaxProofAgeDuringOutage, tk.Now())); err != nil && unproved != nil && !p.Missing {
 			return "", unproved
 		}
 		return key, err
@@ -220,7 +220,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.Source, a *grant
 
 // notAuthenticated returns the error for a client whose assertion could not be verified.
 func notAuthenticated(err error, scope vault.Scope) error {
-	_, isGrant := BearerToken{Scope: scope}.Grant()
+	_, isGrant := BearerToken{Scope: scope}.GrantName()
 	switch {
 	case isGrant && errors.Is(err, lookups.ErrLogNotInTrustFile):
 		return &grant.Error{Reason: vault.Unavailable, RetryAfter: lookups.ErrLogNotInTrustFile.RetryAfter,

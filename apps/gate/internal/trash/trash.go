@@ -29,7 +29,7 @@ type Bin struct {
 	Store rows.Store
 	Now   func() time.Time
 
-	Provider *lookups.Provider // supplies the registry's time; nil in a replay, which never calls Purge
+	Provider *lookups.Provider // supplies the registry's time; nil in a replay, which never calls PurgeItem
 
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
@@ -205,16 +205,16 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 	})
 }
 
-// ErrPurgeOnHold means that purges are suspended: see Bin.Purge.
+// ErrPurgeOnHold means that purges are suspended: see Bin.PurgeItem.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// Purge permanently removes an item from the trash. The key is passport + "/" + ID. The wasRequested flag is false if the item has
+// PurgeItem permanently removes an item from the trash. The key is passport + "/" + ID. The wasRequested flag is false if the item has
 // merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
 // that journal may undelete the item.
 //
 // Only a requested purge goes into the journal. A replay must not remove a version that merely expired, because after a restore
 // from a backup that version may be the newest one left.
-func (tr *Bin) Purge(ctx context.Context, trashKey string, wasRequested bool) error {
+func (tr *Bin) PurgeItem(ctx context.Context, trashKey string, wasRequested bool) error {
 	passport, _, _ := strings.Cut(trashKey, "/")
 	holder := registry.ID(passport)
 	for {
@@ -234,12 +234,12 @@ func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
 	// Skip the items that are deleted during this call. Trash IDs begin with the deletion time, so those items sort after this
 	// key.
 	began := rows.TimeKey(tr.Now().Add(time.Microsecond))
-	err := rows.Each(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.RawValue) error {
+	err := rows.ForEachRow(ctx, tr.Store, rows.PrefixTrash+string(passport)+"/", func(id string, _ rows.RawValue) error {
 		if id >= began {
 			return nil
 		}
 		const onRequest = true // as opposed to expiry
-		return tr.Purge(ctx, string(passport)+"/"+id, onRequest)
+		return tr.PurgeItem(ctx, string(passport)+"/"+id, onRequest)
 	})
 	if errors.Is(err, ErrPurgeOnHold) {
 		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
@@ -249,7 +249,7 @@ func (tr *Bin) PurgeAll(ctx context.Context, passport registry.ID) error {
 	return err
 }
 
-// purgeBatch runs one transaction of Purge, and reports whether the item is gone. A large folder needs several transactions.
+// purgeBatch runs one transaction of PurgeItem, and reports whether the item is gone. A large folder needs several transactions.
 func (tr *Bin) purgeBatch(t *rows.Txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
 	var d rows.TrashItem
 	if !t.Get(rows.PrefixTrash+key, &d) {

@@ -198,9 +198,9 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// UnderlyingError returns the upload's read error if err is non-nil and reading failed. Otherwise it returns err. The method is
+// PreferReadError returns the upload's read error if err is non-nil and reading failed. Otherwise it returns err. The method is
 // needed because storage backends wrap a reader's error in many ways.
-func (u *Upload) UnderlyingError(err error) error {
+func (u *Upload) PreferReadError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err != nil && u.err != nil && u.err != io.EOF {
@@ -219,8 +219,8 @@ func (u *Upload) BytesReceived() int64 {
 	return u.size
 }
 
-// Fail makes further reads return err, replacing any earlier error.
-func (u *Upload) Fail(err error) {
+// FailFurtherReads makes further reads return err, replacing any earlier error.
+func (u *Upload) FailFurtherReads(err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.err = err

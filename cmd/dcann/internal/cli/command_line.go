@@ -66,7 +66,7 @@ func NormaliseArgs(s *program.Session, c *cobra.Command, args []string) {
 		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" {
 			continue
 		}
-		if doubt := input.CountryWarning(registry.Country(f.Value.String())); doubt != "" {
+		if doubt := input.SuspiciousCountryWarning(registry.Country(f.Value.String())); doubt != "" {
 			s.Say("WARNING: --%s: %s", name, doubt)
 		}
 	}

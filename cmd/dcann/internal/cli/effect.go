@@ -14,7 +14,7 @@ const SideEffectAnnotation = "effect"
 
 // The values of SideEffectAnnotation.
 const (
-	// Reads marks a read-only command. The errors of such a command go through program.WrapLookupError.
+	// Reads marks a read-only command. The errors of such a command go through program.MarkQuotaErrorRetryable.
 	Reads     = "reads, and changes nothing at another party"
 	Adds      = "adds something, or makes a change that is easily redone"
 	Commits   = "gives access or makes a commitment, and can ask first"

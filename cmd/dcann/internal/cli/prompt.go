@@ -14,11 +14,11 @@ type Prompt struct {
 	Session *program.Session
 }
 
-// Interactive reports whether prompts are shown: there is a terminal, and --yes was not given.
-func (p *Prompt) Interactive() bool { return !p.Session.Yes && p.Session.Interactive() }
+// IsInteractive reports whether prompts are shown: there is a terminal, and --yes was not given.
+func (p *Prompt) IsInteractive() bool { return !p.Session.Yes && p.Session.IsInteractive() }
 
 // CanConfirm reports whether a prompt can be answered, either at a terminal or by --yes.
-func (p *Prompt) CanConfirm() bool { return p.Session.Yes || p.Interactive() }
+func (p *Prompt) CanConfirm() bool { return p.Session.Yes || p.IsInteractive() }
 
 // Confirm prints summaryLines and asks a yes/no question. It returns a usage error if there is neither a terminal nor --yes.
 func (p *Prompt) Confirm(ctx context.Context, summaryLines []string, question string) (bool, error) {
@@ -28,7 +28,7 @@ func (p *Prompt) Confirm(ctx context.Context, summaryLines []string, question st
 	switch {
 	case p.Session.Yes:
 		return true, nil
-	case !p.Interactive():
+	case !p.IsInteractive():
 		return false, errtag.Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
 	return p.Session.AskYesNo(ctx, question)
@@ -57,7 +57,7 @@ func (p *Prompt) ConfirmDestructiveAction(ctx context.Context, pastTenseVerb str
 // ConfirmIfInteractive asks whether to continue, and returns walletdir.ErrPromptDeclined if the user answers no. Without a
 // terminal, or with --yes, it returns nil.
 func (p *Prompt) ConfirmIfInteractive(ctx context.Context) error {
-	if !p.Interactive() {
+	if !p.IsInteractive() {
 		return nil
 	}
 	yes, err := p.Session.AskYesNo(ctx, "Do you want that?")

@@ -41,8 +41,8 @@ const (
 	defaultProofWait = 10 * time.Second
 )
 
-// AddSharedFlags adds the flags that all commands have.
-func AddSharedFlags(s *program.Session, flags *pflag.FlagSet) {
+// AddGlobalFlags adds the flags that all commands have.
+func AddGlobalFlags(s *program.Session, flags *pflag.FlagSet) {
 	flags.StringVar(&s.Registry, "registry", defaultRegistry,
 		"registry URL, or a comma-separated list of node URLs (DCANN_REGISTRY)")
 	flags.StringVar(&s.CA, "ca", "",
@@ -72,8 +72,8 @@ func InitSession(s *program.Session, c *cobra.Command) error {
 		return err
 	}
 
-	for _, name := range program.SharedFlagNames() {
-		if err := s.SetFromEnv(c.Flags().Lookup(name)); err != nil {
+	for _, name := range program.GlobalFlagNames() {
+		if err := s.SetFlagFromEnv(c.Flags().Lookup(name)); err != nil {
 			return err
 		}
 	}

@@ -16,5 +16,5 @@ var caught = make(chan os.Signal, 1)
 
 func init() { signal.Notify(caught, syscall.SIGHUP) }
 
-// RestoreDefaultAction restores the default action of SIGHUP, which ends the process. Every command except the servers calls it.
-func RestoreDefaultAction() { signal.Stop(caught) }
+// RestoreExitOnSIGHUP restores the default action of SIGHUP, which ends the process. Every command except the servers calls it.
+func RestoreExitOnSIGHUP() { signal.Stop(caught) }

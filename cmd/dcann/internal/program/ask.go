@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// Interactive reports whether standard input is a terminal, so that the user can be prompted.
-func (s *Session) Interactive() bool { return isTerminal(s.Stdin) }
+// IsInteractive reports whether standard input is a terminal, so that the user can be prompted.
+func (s *Session) IsInteractive() bool { return isTerminal(s.Stdin) }
 
 // ReadStdin is like ReadTextFile, but reads standard input. It returns early if ctx is cancelled.
 func (s *Session) ReadStdin(ctx context.Context, nameInErrors string, maxBytes int) ([]byte, error) {

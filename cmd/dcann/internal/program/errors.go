@@ -20,9 +20,9 @@ const (
 // limitedLookup tags the error of a rate-limited lookup.
 var limitedLookup = errtag.New("It is safe to repeat the command later.")
 
-// WrapLookupError wraps the error of a read-only command. After a Quota error, such a command exits with ExitUnavailable, because
+// MarkQuotaErrorRetryable wraps the error of a read-only command. After a Quota error, such a command exits with ExitUnavailable, because
 // the lookup is safe to repeat. A write that exceeds a quota still exits with ExitRefused.
-func WrapLookupError(err error) error {
+func MarkQuotaErrorRetryable(err error) error {
 	if errors.Is(err, registry.Quota) {
 		return limitedLookup.Wrap(err)
 	}

@@ -29,8 +29,8 @@ func EnvNamesOf(f *pflag.Flag) []string {
 	return []string{EnvName(f.Name)}
 }
 
-// SetFromEnv sets a flag from its environment variable, unless the command line has set it.
-func (s *Session) SetFromEnv(f *pflag.Flag) error {
+// SetFlagFromEnv sets a flag from its environment variable, unless the command line has set it.
+func (s *Session) SetFlagFromEnv(f *pflag.Flag) error {
 	for _, name := range EnvNamesOf(f) {
 		if value, ok := s.Env[name]; ok && !f.Changed {
 			if err := SetFlag(f, value); err != nil {
@@ -50,8 +50,8 @@ func SetAllowedValues(f *pflag.Flag, values ...string) { annotate(f, choicesAnno
 // AllowedValuesOf returns the values declared with SetAllowedValues, or nil.
 func AllowedValuesOf(f *pflag.Flag) []string { return f.Annotations[choicesAnnotation] }
 
-// SharedFlagNames returns the flags that all commands share. Each also has an environment variable.
-func SharedFlagNames() []string {
+// GlobalFlagNames returns the flags that all commands share. Each also has an environment variable.
+func GlobalFlagNames() []string {
 	return []string{"registry", "ca", "insecure", "proxy-all", "proxy-by-name", "output", "timeout", "retry", "wallet", "outbox", "trust",
 		"proof-wait", "passphrase-file"}
 }

@@ -37,10 +37,10 @@ func (n *Network) StrictGateTransport(allowPrivateAddresses bool) (http.RoundTri
 	return gateTransport{t, n}, err
 }
 
-// SawPermanentFailure reports whether any request through a GateTransport has failed in a way that retrying cannot fix.
-func (n *Network) SawPermanentFailure() bool { return n.refused.Load() }
+// GateRequestFailedPermanently reports whether any request through a GateTransport has failed in a way that retrying cannot fix.
+func (n *Network) GateRequestFailedPermanently() bool { return n.refused.Load() }
 
-// gateTransport records permanent failures for SawPermanentFailure, because gate clients keep only the text of a transport error.
+// gateTransport records permanent failures for GateRequestFailedPermanently, because gate clients keep only the text of a transport error.
 type gateTransport struct {
 	next    http.RoundTripper
 	network *Network

@@ -48,7 +48,7 @@ func openTerminal() (*os.File, error) {
 // on the controlling terminal.
 func (e keyringEnv) AskSecret(prompt string) (string, error) {
 	terminal, _ := e.session.Stdin.(*os.File)
-	if !e.session.Interactive() {
+	if !e.session.IsInteractive() {
 		if !isTerminal(e.session.Stderr) {
 			return "", errNoPassphrase
 		}

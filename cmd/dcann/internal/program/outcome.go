@@ -70,16 +70,16 @@ func (s *Session) NewIsolatedSession(env map[string]string) *Session {
 		PassphraseFile: s.PassphraseFile, Env: env, outcome: outcome{parent: s}}
 }
 
-// SetProofFailure records that the proof of an accepted change failed verification. The command continues, so that the user
+// RecordProofFailure records that the proof of an accepted change failed verification. The command continues, so that the user
 // still gets the identifier or the recovery sheet. If --trust is on the command line, FinishCommand then returns an error.
-func (s *Session) SetProofFailure(cause error) {
+func (s *Session) RecordProofFailure(cause error) {
 	if s.outcome.typedTrust {
 		s.outcome.unproved = cause
 	}
 }
 
 // FinishCommand is called after a command succeeds. It warns about an unused passphrase, and returns any error saved by
-// SetProofFailure.
+// RecordProofFailure.
 func (s *Session) FinishCommand() error {
 	s.WarnOfUnusedPassphrase()
 	if s.outcome.unproved != nil {

@@ -37,10 +37,10 @@ func TestProgressLineIsThrottledAndThenCleared(t *testing.T) {
 
 	// The test makes 11 updates, 100 ms apart. Every other update is written, which gives 6 writes.
 	for i := range 11 {
-		p.SetBytes(int64(i)<<20, 10<<20)
+		p.SetBytesDone(int64(i)<<20, 10<<20)
 		now = now.Add(100 * time.Millisecond)
 	}
-	p.End()
+	p.ClearLine()
 	n := strings.Count(w.String(), "backup:")
 	if n != 6 || !strings.Contains(w.String(), "40 % of 10 MiB") || !strings.HasSuffix(w.String(), "\r\x1b[K") {
 		t.Errorf("%d updates in %q: expected 6, one of them at 40 %%, and a cleared line at the end", n, w.String())

@@ -25,8 +25,8 @@ func (s *Session) NewProgress(label string) *Progress {
 	return p
 }
 
-// SetBytes records the number of bytes copied so far, and the total. Pass a total of 0 or less if it is unknown.
-func (p *Progress) SetBytes(bytesDone, totalBytes int64) {
+// SetBytesDone records the number of bytes copied so far, and the total. Pass a total of 0 or less if it is unknown.
+func (p *Progress) SetBytesDone(bytesDone, totalBytes int64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return
 	}
@@ -54,8 +54,8 @@ func (p *Progress) SetItemsDone(itemsDone int, fractionDone float64) {
 // IsVisible reports whether stderr is a terminal, so that the progress is shown.
 func (p *Progress) IsVisible() bool { return p.w != nil }
 
-// End clears the line.
-func (p *Progress) End() {
+// ClearLine clears the line.
+func (p *Progress) ClearLine() {
 	if p.w != nil && !p.told.IsZero() {
 		fmt.Fprint(p.w, "\r\x1b[K")
 	}
@@ -81,6 +81,6 @@ type progressReader struct {
 func (r *progressReader) Read(b []byte) (int, error) {
 	n, err := r.Reader.Read(b)
 	r.done += int64(n)
-	r.progress.SetBytes(r.done, r.total)
+	r.progress.SetBytesDone(r.done, r.total)
 	return n, err
 }

@@ -106,9 +106,9 @@ func (s *Session) IsFlagOnCommandLine(flagName string) (found bool) {
 	return found
 }
 
-// RejectFlags returns a usage error if any of the given flags is on the command line. The message is "--flag has no effect",
+// RejectFlagsIfSet returns a usage error if any of the given flags is on the command line. The message is "--flag has no effect",
 // followed by messageSuffix.
-func (s *Session) RejectFlags(messageSuffix string, flagNames ...string) error {
+func (s *Session) RejectFlagsIfSet(messageSuffix string, flagNames ...string) error {
 	for _, flag := range flagNames {
 		if s.IsFlagOnCommandLine(flag) {
 			return errtag.Usagef("--%s has no effect %s: leave it out", flag, messageSuffix)

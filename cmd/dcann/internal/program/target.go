@@ -34,7 +34,7 @@ const (
 	MetricsFile OutputKind = "metrics file of a test restore"
 	SampleFile  OutputKind = "sample"
 
-	// DownloadFile replaces a file only with --replace. The command calls CheckOverwrite itself, because only the command knows
+	// DownloadFile replaces a file only with --replace. The command calls CheckSafeToOverwrite itself, because only the command knows
 	// whether the contents differ.
 	DownloadFile OutputKind = "download"
 
@@ -56,8 +56,8 @@ const StdoutPath = "-"
 
 const targetAnnotation = "dcann_target"
 
-// DeclareFlag registers the named flag as an output path of kind t.
-func (t OutputKind) DeclareFlag(flags *pflag.FlagSet, flagName string) {
+// MarkFlagAsOutput registers the named flag as an output path of kind t.
+func (t OutputKind) MarkFlagAsOutput(flags *pflag.FlagSet, flagName string) {
 	annotate(flags.Lookup(flagName), targetAnnotation, string(t))
 }
 
@@ -181,9 +181,9 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	return nil
 }
 
-// CheckOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents.
+// CheckSafeToOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents.
 // allowReplace is the value of --replace.
-func (s *Session) CheckOverwrite(path string, allowReplace bool) error {
+func (s *Session) CheckSafeToOverwrite(path string, allowReplace bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)
 	}
@@ -225,7 +225,7 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	case t == SampleFile && absent == nil && !info.Mode().IsRegular(): // such as /dev/stdout
 		return os.WriteFile(path, content, mode)
 	case absent == nil && info.Mode().IsRegular():
-		return outfile.Rewrite(path, content)
+		return outfile.ReplaceContent(path, content)
 	}
 	return durable.Replace(path, content, mode)
 }

@@ -40,7 +40,7 @@ var ErrNoZone = errtag.Usagef("a root zone is needed: give its location with --z
 
 // Config returns the zone configuration from the flags and the environment, with Dir unset. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
-	switch err := cmp.Or(s.SetFromEnv(z.set().Lookup("zone")), s.SetFromEnv(z.set().Lookup("zone-root"))); {
+	switch err := cmp.Or(s.SetFlagFromEnv(z.set().Lookup("zone")), s.SetFlagFromEnv(z.set().Lookup("zone-root"))); {
 	case err != nil:
 		return c, err
 	case len(z.sources) == 0 && z.root == "":

@@ -120,7 +120,7 @@ func (b BackupSettings) CheckEncryptionConfigured(country registry.Country, data
 
 // Check validates the settings and the files that they name. It makes no network requests.
 func (b BackupSettings) Check() error {
-	if _, err := b.ParseRecipients(); err != nil || !s3.IsURL(b.Dir) {
+	if _, err := b.ParsePublicKeys(); err != nil || !s3.IsURL(b.Dir) {
 		return err
 	}
 
@@ -141,24 +141,24 @@ func (b BackupSettings) Check() error {
 	return err
 }
 
-// ParseRecipients returns the keys of backup-recipients.
-func (b BackupSettings) ParseRecipients() (all []age.Recipient, _ error) {
+// ParsePublicKeys returns the keys of backup-recipients.
+func (b BackupSettings) ParsePublicKeys() (all []age.Recipient, _ error) {
 	for _, value := range b.Recipients {
-		recipients, err := ParseRecipients(value)
+		recipients, err := ParseAgePublicKeys(value)
 		if err != nil {
 			return nil, fmt.Errorf("backup-recipients: %w", err)
 		}
 		all = append(all, recipients...)
 	}
-	if err := backups.CheckRecipients(all); err != nil {
+	if err := backups.CheckAgeKeysCompatible(all); err != nil {
 		return nil, fmt.Errorf("backup-recipients: %w", err)
 	}
 	return all, nil
 }
 
-// ParseRecipients parses age public keys, one per line. Text without a key is an error, so that a mistake never produces an
+// ParseAgePublicKeys parses age public keys, one per line. Text without a key is an error, so that a mistake never produces an
 // unencrypted backup. Only backups.NoEncryption yields an empty list.
-func ParseRecipients(text string) ([]age.Recipient, error) {
+func ParseAgePublicKeys(text string) ([]age.Recipient, error) {
 	if IsNoEncryptionValue(text) {
 		return nil, nil
 	}

@@ -32,7 +32,7 @@ func TestBackupCAAndProxySettingsAreApplied(t *testing.T) {
 	list := func(text string) error {
 		settings, err := ReadBackupSettings(new(program.Session), fileWith(t, text))
 		check(t, err)
-		env := backups.Env{Now: time.Now, Say: t.Logf}.WithDefaultRetry(time.Minute)
+		env := backups.Env{Now: time.Now, Say: t.Logf}.WithDefaultRetryPeriod(time.Minute)
 		env.Bucket = settings.S3Options()
 		in := backups.Input{Env: env}
 		defer in.Close()

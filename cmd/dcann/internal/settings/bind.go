@@ -15,7 +15,7 @@ import (
 
 // BindStructFlags adds a flag for each field of the struct that settings points to. If names are given, it adds only those flags.
 func BindStructFlags(flags *pflag.FlagSet, settings any, onlyFlagNames ...string) {
-	for _, field := range settingtag.Fields(settings) {
+	for _, field := range settingtag.TaggedFields(settings) {
 		if onlyFlagNames == nil || slices.Contains(onlyFlagNames, field.Name) {
 			BindField(flags, field)
 		}

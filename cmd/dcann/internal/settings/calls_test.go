@@ -31,7 +31,7 @@ func TestAdminSocketCallsAreLoggedWithoutQuery(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(&lines, nil))
 	socket := httpservice.NewHTTPServer(handler, log)
 	httpservice.LogAdminRequests(socket, log)
-	go func() { served <- httpservice.ServeUntil(ctx, socket, l, 0, log) }()
+	go func() { served <- httpservice.ServeUntilCancelled(ctx, socket, l, 0, log) }()
 
 	refusal := operator.Call(ctx, http.MethodPost, "/release?who=alice", nil, nil)
 	stop()

@@ -20,8 +20,8 @@ type Warning string
 
 func (w Warning) Error() string { return string(w) }
 
-// CheckResult is the result of CheckConfigFile.
-type CheckResult struct {
+// ConfigCheckResult is the result of CheckConfigFile.
+type ConfigCheckResult struct {
 	File     string   `json:"file"`
 	Server   string   `json:"server,omitzero"` // absent if the file cannot be read
 	Problems []string `json:"problems"`
@@ -32,8 +32,8 @@ type CheckResult struct {
 
 // CheckConfigFile validates a configuration file for the kind of server that recognises most of the file's settings. On a tie,
 // the first kind wins.
-func CheckConfigFile(session *program.Session, kinds []Kind, path string) CheckResult {
-	result := CheckResult{File: path}
+func CheckConfigFile(session *program.Session, kinds []Kind, path string) ConfigCheckResult {
+	result := ConfigCheckResult{File: path}
 	values, err := readFile(path)
 	if err != nil {
 		result.Problems = []string{err.Error()}

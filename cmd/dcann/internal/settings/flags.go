@@ -50,7 +50,7 @@ func (s *Flags) logHandler() (func(io.Writer) slog.Handler, error) {
 func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 	for _, text := range s.proxies {
 		text = strings.TrimSpace(text)
-		network, err := ParseNetwork(text)
+		network, err := ParseIPOrCIDR(text)
 		if err != nil {
 			return nil, errtag.Usagef("--trusted-proxies %q: expected a network such as 10.0.0.0/8, or an IP address", text)
 		}
@@ -59,8 +59,8 @@ func (s *Flags) TrustedProxies() (networks []netip.Prefix, _ error) {
 	return networks, nil
 }
 
-// ParseNetwork reads a network in CIDR notation, or a single IP address.
-func ParseNetwork(text string) (netip.Prefix, error) {
+// ParseIPOrCIDR reads a network in CIDR notation, or a single IP address.
+func ParseIPOrCIDR(text string) (netip.Prefix, error) {
 	text = strings.TrimSpace(text)
 	if address, err := netip.ParseAddr(text); err == nil {
 		address = address.Unmap()

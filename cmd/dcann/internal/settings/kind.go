@@ -195,7 +195,7 @@ func (k Kind) Unit(session *program.Session, configFile string) (SystemdUnit, er
 	u.Grace = s.Delay + s.Service.Grace
 	u.Remembers = k.StorePattern != ""
 	u.Data = s.Service.Data
-	u.Reads = append([]string{configFile}, InputPaths(s.Flags)...)
+	u.Reads = append([]string{configFile}, PathsReadByServer(s.Flags)...)
 	if dir := s.Flags.Lookup("backup-dir"); dir != nil {
 		u.Backups = dir.Value.String()
 	}

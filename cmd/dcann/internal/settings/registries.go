@@ -68,7 +68,7 @@ func (s *RegistrySettings) load(a *program.Session) (err error) {
 // Root, and nodeURLs selects the nodes to query.
 func LoadTrust(session *program.Session, flags *program.ZoneFlags, trustFilePath string,
 	nodeURLs trustfile.NodeURLsFunc) (*trustfile.File, federation.Config, error) {
-	zone, err := LoadZone(session, flags)
+	zone, err := LoadZoneConfig(session, flags)
 	switch {
 	case err == nil:
 		nodeURLs = nil
@@ -95,8 +95,8 @@ func (s *RegistrySettings) nodesFor(signers *proof.Trust) []string {
 	return s.nodes
 }
 
-// LoadZone calls ZoneFlags.Config, and also checks that the zone's root file is usable.
-func LoadZone(session *program.Session, flags *program.ZoneFlags) (federation.Config, error) {
+// LoadZoneConfig calls ZoneFlags.Config, and also checks that the zone's root file is usable.
+func LoadZoneConfig(session *program.Session, flags *program.ZoneFlags) (federation.Config, error) {
 	config, err := flags.Config(session)
 	if err != nil {
 		return config, err

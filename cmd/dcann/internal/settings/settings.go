@@ -64,7 +64,7 @@ func (k Kind) NewSettings(session *program.Session) *Settings {
 	c.Grace = k.Grace
 	BindStructFlags(f, c, "tls-cert", "tls-key", "shutdown-grace")
 	BindStructFlags(f, s)
-	program.ReadyFile.DeclareFlag(f, "ready-file")
+	program.ReadyFile.MarkFlagAsOutput(f, "ready-file")
 	AnnotateFlags(f, IsPath, "data")
 
 	c.Public = !k.FewConnections
@@ -105,7 +105,7 @@ func (s *Settings) variable(name string) string {
 // IsClientSetting reports whether client commands also read a setting. A Kind can use it as HasShortEnvName, so that only those
 // settings get a short environment variable.
 func IsClientSetting(name string) bool {
-	return name == "zone" || name == "zone-root" || slices.Contains(program.SharedFlagNames(), name)
+	return name == "zone" || name == "zone-root" || slices.Contains(program.GlobalFlagNames(), name)
 }
 
 // AddFlagsToSubcommand adds the named server flags to c, which is a subcommand of the server's command. Call
@@ -120,7 +120,7 @@ func (k Kind) AddFlagsToSubcommand(session *program.Session, c program.Command, 
 }
 
 // ApplyEnvAndConfigFile reads the remaining settings from the environment and the file. The error is a usage error.
-func (s *Settings) ApplyEnvAndConfigFile() error { return SetFromEnvAndFile(s.Session, s.Flags) }
+func (s *Settings) ApplyEnvAndConfigFile() error { return SetFlagsFromEnvAndFile(s.Session, s.Flags) }
 
 // AddNetworkFlags adds the shared flags --ca, --proxy-all and --proxy-by-name to the server's settings. An organisation's server
 // already has them.
@@ -174,7 +174,7 @@ func (s *Settings) read() (err error) {
 	if err := cmp.Or(settingtag.Validate(s), settingtag.Validate(s.Service), s.Role.Check(s)); err != nil {
 		return errtag.Usage(err)
 	}
-	return program.ClassifyConfigError(httpservice.CheckAddresses(s.addresses()...))
+	return program.ClassifyConfigError(httpservice.CheckListenAddresses(s.addresses()...))
 }
 
 // ListenAddressAnnotation is the annotation for a Role's setting whose value is an additional listen address.

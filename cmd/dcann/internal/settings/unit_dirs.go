@@ -61,9 +61,9 @@ func (n HostRequirements) values() map[string]any {
 	return values
 }
 
-// InputPaths returns the files and directories that the settings name, except those that the server writes. The returned paths
+// PathsReadByServer returns the files and directories that the settings name, except those that the server writes. The returned paths
 // are absolute if the configuration file was named by an absolute path.
-func InputPaths(flags *pflag.FlagSet) (paths []string) {
+func PathsReadByServer(flags *pflag.FlagSet) (paths []string) {
 	flags.VisitAll(func(f *pflag.Flag) {
 		_, isPath := f.Annotations[IsPath]
 		_, isKey := f.Annotations[IsKey]

@@ -18,12 +18,12 @@ type LeadershipTransferrer struct {
 	CatchUpTimeout  time.Duration // how long to wait for a successor that is behind
 
 	Life        *lifecycle.Lifetime
-	Raft        TransferRaft
+	Raft        RaftWithLeadershipTransfer
 	AddressOf   func(name string) (address string, known bool)
 	Health      HealthAssessor
 	Contacts    VoterConnectivity
 	Clocks      Clocks
-	Replication Replication
+	Replication ReplicationControl
 	Transfers   *TransferWatchdog
 }
 

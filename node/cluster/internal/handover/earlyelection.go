@@ -25,7 +25,7 @@ type EarlyElection struct {
 	LeaseTimeout    time.Duration
 
 	Life      *lifecycle.Lifetime
-	Raft      TimerRaft
+	Raft      RaftWithTimeouts
 	Candidacy *CandidacyGuard
 	// Outage returns how long calls to the named node have gone unanswered. It also returns the last call's error, if that
 	// call was recent and got no response.

@@ -31,7 +31,7 @@ type StepDownController struct {
 	Health        HealthAssessor
 	Contacts      VoterConnectivity
 	Clocks        Clocks
-	Replication   Replication
+	Replication   ReplicationControl
 	Coordinator   *LeadershipTransferrer
 	SetClockFault func(error) // sets the error that writers get while this node leads with a wrong clock
 	Event         event.Reporter
@@ -50,7 +50,7 @@ type StepDownController struct {
 func (s *StepDownController) StepDownCount() uint64 { return s.count.Load() }
 
 // Run checks this node's health while it is the leader, and steps down if necessary. It returns when the node closes.
-func (s *StepDownController) Run() { s.Life.Repeat(checkInterval, s.check) }
+func (s *StepDownController) Run() { s.Life.RepeatUntilClosing(checkInterval, s.check) }
 
 func (s *StepDownController) check() {
 	term := s.Raft.CurrentTerm()

@@ -57,7 +57,7 @@ type pastFailure struct {
 func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) Assessment {
 	a := Assessment{errs: map[wire.Ability]error{}}
 	for _, r := range firstFailures(results) {
-		a.Active = append(a.Active, NewFault(r.Ability, r.grade, errtext.TextWithDetails(r.err)))
+		a.Active = append(a.Active, NewFault(r.Ability, r.grade, errtext.TextWithPrivateDetails(r.err)))
 		a.errs[r.Ability] = r.err
 	}
 
@@ -69,7 +69,7 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 		recent := ok && now.Sub(failure.at) < recoveryPeriod
 		if recent && !a.AllFaults().Affect(r.Ability) {
 			a.errs[r.Ability] = fmt.Errorf("until a moment ago, %w", failure.err)
-			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.TextWithDetails(a.errs[r.Ability])))
+			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, errtext.TextWithPrivateDetails(a.errs[r.Ability])))
 		}
 	}
 	return a

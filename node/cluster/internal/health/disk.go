@@ -22,7 +22,7 @@ const DiskProbeFileName = "alive"
 // LocalDisk implements Disk with the real file system.
 type LocalDisk struct{}
 
-func (LocalDisk) Free(dir string) (uint64, error) { return vfsutil.FreeSpace(dir) }
+func (LocalDisk) Free(dir string) (uint64, error) { return vfsutil.FreeBytes(dir) }
 
 func (LocalDisk) Probe(dir string) error {
 	f, err := os.OpenFile(filepath.Join(dir, DiskProbeFileName), os.O_WRONLY|os.O_CREATE, 0o600)

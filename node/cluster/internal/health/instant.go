@@ -9,9 +9,9 @@ type ClockReading struct {
 	Wall      time.Time
 }
 
-// WallClockOffset returns the wall clock minus the monotonic clock. It is constant until the wall clock is set or the machine is
+// WallMinusMonotonic returns the wall clock minus the monotonic clock. It is constant until the wall clock is set or the machine is
 // suspended.
-func (i ClockReading) WallClockOffset() time.Duration {
+func (i ClockReading) WallMinusMonotonic() time.Duration {
 	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
 }
 

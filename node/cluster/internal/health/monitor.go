@@ -59,12 +59,12 @@ type Monitor struct {
 	past map[wire.Ability]pastFailure
 }
 
-// Results returns the latest result of every check. Each check tests one ability that a leader needs. The check's grade says
+// LatestCheckResults returns the latest result of every check. Each check tests one ability that a leader needs. The check's grade says
 // whether a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
 //
 // Most failures linger: after such a failure clears, the node stays impaired for a few seconds, because one good probe does not
 // prove that the fault is over. Clock and backlog failures do not linger, because they are measured directly.
-func (m *Monitor) Results() []Result {
+func (m *Monitor) LatestCheckResults() []Result {
 	return []Result{
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Contacts.Fault(), lingers: true},
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Replication.Fault(), lingers: true},
@@ -79,7 +79,7 @@ func (m *Monitor) Results() []Result {
 
 // AssessHealth returns the current health of this node.
 func (m *Monitor) AssessHealth() Assessment {
-	results := m.Results()
+	results := m.LatestCheckResults()
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -111,7 +111,7 @@ func (m *Monitor) SlowAbilities() []wire.Ability {
 // Run samples the checks, and logs each fault when it begins and ends. It returns when the node closes.
 func (m *Monitor) Run() {
 	log := faultLog{name: m.Name, event: m.Event}
-	m.Life.Repeat(SampleInterval, func() {
+	m.Life.RepeatUntilClosing(SampleInterval, func() {
 		m.Storage.sample()
 		m.Replication.CheckForStall()
 

@@ -23,13 +23,13 @@ type StorageCheck struct {
 	Raft         Raft
 	Log          *raftlog.Log
 	State        *state.Store
-	Machine      *fsm.Machine
+	Machine      *fsm.StateMachine
 
 	probeErr      lifecycle.LastError
 	probeLatency  SlowStreakTracker
 	appendLatency SlowStreakTracker
 	stuckSamples  atomic.Int64                    // consecutive samples in which an entry was waiting and nothing was applied
-	wasExhausted  atomic.Bool                     // the last result of DiskExhausted
+	wasExhausted  atomic.Bool                     // the last result of HasNoRoomForEntry
 	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last offered snapshot was too large for the disk
 
 	// The previous sample. Only the Monitor's goroutine uses these fields.
@@ -48,7 +48,7 @@ func (s *StorageCheck) Run(isStandaloneNode bool) {
 		return s.Space.disk.Probe(s.Space.dir)
 	}
 
-	s.Life.Repeat(ProbeInterval, func() {
+	s.Life.RepeatUntilClosing(ProbeInterval, func() {
 		err := s.probeLatency.TimeOperation(probe)
 		s.probeErr.Set(err)
 	})
@@ -127,7 +127,7 @@ func (s *StorageCheck) checkSpeed() error {
 // whole timeout, the watchdog stops the node.
 func (s *StorageCheck) CheckWriteNotStalled() error {
 	limit := s.StallTimeout / 2
-	if stalled := s.Log.StallDuration(); stalled > limit {
+	if stalled := s.Log.CurrentStallDuration(); stalled > limit {
 		return fmt.Errorf("a write to the Raft log has taken %s so far: expected less than %s",
 			stalled.Round(time.Millisecond), limit)
 	}
@@ -136,20 +136,20 @@ func (s *StorageCheck) CheckWriteNotStalled() error {
 
 // slow reports whether writes are slow now, even if that is not a fault yet.
 func (s *StorageCheck) slow() bool {
-	return max(s.slowFor(), s.Log.StallDuration()) > SlowOperationThreshold
+	return max(s.slowFor(), s.Log.CurrentStallDuration()) > SlowOperationThreshold
 }
 
 func (s *StorageCheck) slowFor() time.Duration {
 	return max(s.probeLatency.SlowStreakDuration(), s.appendLatency.SlowStreakDuration())
 }
 
-// DiskExhausted reports whether the disk has no room for even one entry. If a node with such a disk became the leader, it would
+// HasNoRoomForEntry reports whether the disk has no room for even one entry. If a node with such a disk became the leader, it would
 // be deposed at its first append.
 //
 // The result becomes true when a write to the Raft log finds the disk full, and stays true until space is freed. Log.IsDiskFull
 // alone is not enough, because it describes only the last write. A small write, such as storing a new term, can succeed on a full
 // disk.
-func (s *StorageCheck) DiskExhausted() bool {
+func (s *StorageCheck) HasNoRoomForEntry() bool {
 	const minRoom = 1 << 20 // bytes
 	exhausted := s.Space.LastFreeBytes() < minRoom && (s.wasExhausted.Load() || s.Log.IsDiskFull())
 	s.wasExhausted.Store(exhausted)

@@ -56,7 +56,7 @@ func TestAwaitLeavesNoGoroutineAfterClose(t *testing.T) {
 				synctest.Wait()
 
 				life.Close()
-				life.Wait()
+				life.WaitForGoroutines()
 			})
 		})
 	}

@@ -39,7 +39,7 @@ func (c *StateComparer) RequestComparison(ctx context.Context, verifyAllRows boo
 // sendCheck sends the request to the leader, which may be this node. peerrpc.ErrNoLeader means that nothing was done.
 func (c *StateComparer) sendCheck(ctx context.Context, request ComparisonRequest) (wire.CheckReport, error) {
 	leader := c.Raft.LeaderName()
-	if c.Leader.Leading() != nil || c.Others.Alone() || leader == c.Name {
+	if c.Leader.Leading() != nil || c.Others.IsStandalone() || leader == c.Name {
 		return c.HandleComparisonRequest(ctx, request)
 	}
 	if leader == "" {
@@ -48,7 +48,7 @@ func (c *StateComparer) sendCheck(ctx context.Context, request ComparisonRequest
 
 	var result wire.CheckReport
 	err := c.Others.Call(ctx, leader, peerrpc.MethodCheck, request, &result)
-	if errors.Is(err, peerrpc.ErrNotSent) {
+	if errors.Is(err, peerrpc.ErrRequestNotSent) {
 		return result, peerrpc.ErrNoLeader
 	}
 	return result, err

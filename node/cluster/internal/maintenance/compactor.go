@@ -41,7 +41,7 @@ type RaftLogCompactor struct {
 	Raft      SnapshotRaft
 	Log       *raftlog.Log
 	State     *state.Store
-	Machine   *fsm.Machine
+	Machine   *fsm.StateMachine
 	Retention *RaftLogRetention
 
 	// CompactionLock is held while the Raft log is truncated or its file is rewritten.
@@ -154,7 +154,7 @@ func (c *RaftLogCompactor) verifyLog(ctx context.Context) error {
 // Run calls ShrinkRaftLogFile periodically, until the node closes.
 func (c *RaftLogCompactor) Run() {
 	var lastFailure time.Time
-	c.Life.Repeat(shrinkCheckInterval, func() {
+	c.Life.RepeatUntilClosing(shrinkCheckInterval, func() {
 		if time.Since(lastFailure) < shrinkRetryDelay {
 			return
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// StateMismatchRequest tells a node that its state at Index differs from the majority's. It is sent as peerrpc.MethodStateDiffers.
-type StateMismatchRequest struct {
+// StateMismatchNotice tells a node that its state at Index differs from the majority's. It is sent as peerrpc.MethodStateDiffers.
+type StateMismatchNotice struct {
 	Index uint64 `cbor:"1,keyasint"`
 	Hash  string `cbor:"2,keyasint"` // the majority's state hash
 }
@@ -44,18 +44,18 @@ type StateComparer struct {
 
 // Run compares the states once per Interval while this node leads. It returns when the node closes.
 func (c *StateComparer) Run() {
-	c.Life.Repeat(c.Interval, func() {
+	c.Life.RepeatUntilClosing(c.Interval, func() {
 		if c.Leader.Leading() != nil {
-			c.CompareOnce(c.Life.Context())
+			c.CompareStatesOnce(c.Life.Context())
 		}
 	})
 }
 
-// CompareOnce compares the states of all members at the index that this node has applied.
+// CompareStatesOnce compares the states of all members at the index that this node has applied.
 //
 // A node that differs from a majority of the voters is wrong, and is stopped, even if it is the leader. If no majority agrees, as
 // when the two nodes of a cluster differ, the right state is unknown. Then all nodes keep running, and the difference is logged.
-func (c *StateComparer) CompareOnce(ctx context.Context) {
+func (c *StateComparer) CompareStatesOnce(ctx context.Context) {
 	index := c.Hasher.applied()
 	members := c.Raft.Members().Servers
 	results := c.collectHashes(ctx, members, StateHashRequest{Index: index})
@@ -76,7 +76,7 @@ func (c *StateComparer) CompareOnce(ctx context.Context) {
 			c.logDifference(result.Name, index, byMajority)
 		}
 		if differs && byMajority {
-			c.stopMember(ctx, result.Name, StateMismatchRequest{Index: index, Hash: reference})
+			c.stopMember(ctx, result.Name, StateMismatchNotice{Index: index, Hash: reference})
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (c *StateComparer) logDifference(name string, index uint64, byMajority bool
 }
 
 // stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.
-func (c *StateComparer) stopMember(ctx context.Context, name string, request StateMismatchRequest) {
+func (c *StateComparer) stopMember(ctx context.Context, name string, request StateMismatchNotice) {
 	if name == c.Name {
 		c.HandleStateMismatch(name, request)
 		return
@@ -128,7 +128,7 @@ func (c *StateComparer) stopMember(ctx context.Context, name string, request Sta
 
 // HandleStateMismatch stops this node and keeps it from restarting on this state. It does so only if the request comes from the
 // current leader, and this node's hash really differs from the one in the request.
-func (c *StateComparer) HandleStateMismatch(fromNode string, request StateMismatchRequest) {
+func (c *StateComparer) HandleStateMismatch(fromNode string, request StateMismatchNotice) {
 	hash, known := c.Hasher.hashAt(request.Index)
 	if fromNode != c.Raft.LeaderName() || !known || hash == request.Hash {
 		return

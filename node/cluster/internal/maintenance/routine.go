@@ -25,7 +25,7 @@ type PeriodicTasks struct {
 	Life         *lifecycle.Lifetime
 	Log          *raftlog.Log
 	StateDir     *fsm.Dir // nil if this node cannot install snapshots
-	Machine      *fsm.Machine
+	Machine      *fsm.StateMachine
 	Clock        *clock.Monitor
 	Compactor    *RaftLogCompactor
 	Quarantine   *Quarantine
@@ -118,7 +118,7 @@ func (r *PeriodicTasks) checkFilesExist() error {
 	path := r.Log.Path()
 	_, err := os.Stat(path)
 	if err == nil && r.StateDir != nil {
-		path = r.StateDir.Path()
+		path = r.StateDir.ActiveStatePath()
 		_, err = r.StateDir.FS().Stat(path)
 	}
 

@@ -76,7 +76,7 @@ func (s *Scrubber) ScrubRaftLogPeriodically() {
 // when it recovers.
 func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) error) {
 	ctx := s.Life.Context()
-	s.Life.Repeat(s.tick(), func() {
+	s.Life.RepeatUntilClosing(s.tick(), func() {
 		if s.Life.Err() != nil {
 			return
 		}

@@ -32,7 +32,7 @@ func (s *Scrubber) scrubDueTables(ctx context.Context) error {
 		}
 
 		began := time.Now()
-		if err := s.State.ScrubStep(ctx); err != nil {
+		if err := s.State.RunNextScrubStep(ctx); err != nil {
 			return err
 		}
 
@@ -55,7 +55,7 @@ func (s *Scrubber) scrubTablesThrough(ctx context.Context, index uint64) error {
 		return err
 	}
 	for s.State.ScrubStatus().ScrubbedIndex < index {
-		if err := s.State.ScrubStep(ctx); err != nil {
+		if err := s.State.RunNextScrubStep(ctx); err != nil {
 			return err
 		}
 	}

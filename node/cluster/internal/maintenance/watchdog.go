@@ -25,7 +25,7 @@ type Watchdog struct {
 	Raft    WatchdogRaft
 	Log     *raftlog.Log
 	State   *state.Store
-	Machine *fsm.Machine
+	Machine *fsm.StateMachine
 }
 
 // Run stops the node with an error if a write to the Raft log hangs. It returns when the node closes.
@@ -34,8 +34,8 @@ type Watchdog struct {
 // because no other node could take over.
 func (w *Watchdog) Run() {
 	detector := stallDetector{timeout: w.StallTimeout}
-	w.Life.Repeat(detector.interval(), func() {
-		stalled := w.Log.StallDuration()
+	w.Life.RepeatUntilClosing(detector.interval(), func() {
+		stalled := w.Log.CurrentStallDuration()
 		hangs := detector.hangs(time.Now(), stalled)
 		if hangs && !startup.IsSoleVoter(w.Raft.Members(), w.Name) {
 			w.Life.Fail(peerrpc.Unavailablef("a write to the Raft log has taken %s so far: expected less than %s",

@@ -64,7 +64,7 @@ func (a *Autopilot) Run() {
 	ctx, cancel := context.WithCancel(a.Life.Context())
 	defer cancel()
 
-	a.Life.Repeat(AutopilotInterval, func() {
+	a.Life.RepeatUntilClosing(AutopilotInterval, func() {
 		if a.Leader.Leading() == nil {
 			stop()
 		} else if running == nil {
@@ -210,7 +210,7 @@ func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state 
 
 	var promotions []raft.ServerID
 	for _, id := range changes.Promotions {
-		eligible, _ := d.node.Eligibility.MayVote(reports[string(id)])
+		eligible, _ := d.node.Eligibility.MayBecomeVoter(reports[string(id)])
 		if eligible && d.node.Reports.ReportingDuration(string(id)) >= StabilizationTime {
 			promotions = append(promotions, id)
 		}

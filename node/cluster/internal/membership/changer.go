@@ -92,7 +92,7 @@ func (c *Changer) send(ctx context.Context, request Request) error {
 // SendToLeaderOnce forwards the request to the leader, or handles it locally if this node leads. If it returns
 // peerrpc.ErrNoLeader, the request had no effect.
 func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
-	if c.Others.Alone() {
+	if c.Others.IsStandalone() {
 		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
 			"start it with --node-listen (dcann cluster init creates the settings for a cluster)")
 	}
@@ -110,7 +110,7 @@ func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 	}
 
 	err := c.Others.Call(ctx, leader, peerrpc.MethodMembership, request, nil)
-	if errors.Is(err, peerrpc.ErrNotSent) {
+	if errors.Is(err, peerrpc.ErrRequestNotSent) {
 		return peerrpc.ErrNoLeader
 	}
 	if _, unanswered := errors.AsType[*peerrpc.UnreachableError](err); unanswered {

@@ -60,8 +60,8 @@ type StoredMembers interface {
 
 // PeerCaller calls the other nodes. startup.Peers implements it.
 type PeerCaller interface {
-	// Alone reports whether this node is standalone.
-	Alone() bool
+	// IsStandalone reports whether this node is standalone.
+	IsStandalone() bool
 	AddressOf(name string) (address string, known bool)
 	Call(ctx context.Context, name, method string, request, reply any) error
 }

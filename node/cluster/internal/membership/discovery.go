@@ -107,7 +107,7 @@ func (d *Discovery) GreetUncontactedNodes() {
 
 	// Each node is called in its own goroutine, one call at a time, so that a machine that is off does not delay the others.
 	var inFlight sync.Map
-	d.Life.Repeat(d.ElectionTimeout, func() {
+	d.Life.RepeatUntilClosing(d.ElectionTimeout, func() {
 		for _, name := range d.silentNodes() {
 			if _, busy := inFlight.LoadOrStore(name, true); busy {
 				continue

@@ -14,9 +14,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Join adds a node as a nonvoter, or changes a member's address. It then waits until the node serves reads and has been promoted
+// AddNode adds a node as a nonvoter, or changes a member's address. It then waits until the node serves reads and has been promoted
 // to voter by the autopilot. A replica never votes, so it only has to serve reads.
-func (c *Changer) Join(ctx context.Context, peer peerrpc.Peer, asReplica bool) error {
+func (c *Changer) AddNode(ctx context.Context, peer peerrpc.Peer, asReplica bool) error {
 	if err := peer.Validate(); err != nil {
 		return registry.Errorf(registry.Invalid, "%s", err.Error())
 	}
@@ -57,7 +57,7 @@ func (c *Changer) checkConfiguredAddress(name, address string) error {
 func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	oldAddress, known := c.Others.AddressOf(peer.Name)
 	moves := known && oldAddress != peer.Address
-	if !moves || c.Others.Alone() || c.Raft.LeaderName() != "" {
+	if !moves || c.Others.IsStandalone() || c.Raft.LeaderName() != "" {
 		return nil
 	}
 

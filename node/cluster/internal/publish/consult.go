@@ -165,11 +165,11 @@ func (c *CosignatureCollector) prepareConsultation(first proof.Checkpoint, key s
 func mayEndInSeal(log state.Log, size int64) bool {
 	const tileWidth = 256 // leaves per tile
 	last := size - 1
-	tile, err := log.PendingTile(merkle.Tile{Level: merkle.EntriesLevel, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
+	tile, err := log.TileIncludingUnpublished(merkle.Tile{Level: merkle.EntriesLevel, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
 	if err != nil {
 		return true
 	}
 
-	leaves, err := merkle.ParseEntries(tile)
+	leaves, err := merkle.ParseEntryBundle(tile)
 	return err != nil || leaves[len(leaves)-1].Type() == merkle.TypeSeal
 }

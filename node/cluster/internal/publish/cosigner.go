@@ -113,7 +113,7 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 	defer cancel()
 
 	round := c.client.RequestCosignatures(ctx, checkpoint, c.State.Log())
-	cosigned, signers := round.Wait(waitCtx)
+	cosigned, signers := round.AwaitCosignatures(waitCtx)
 	quorum := c.trust.IsFirstQuorum(signers)
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return "", err

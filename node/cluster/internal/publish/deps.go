@@ -18,8 +18,8 @@ type Raft interface {
 
 // PeerCaller calls the other nodes. startup.Peers implements it.
 type PeerCaller interface {
-	// Alone reports whether this node is standalone.
-	Alone() bool
+	// IsStandalone reports whether this node is standalone.
+	IsStandalone() bool
 	Call(ctx context.Context, name, method string, request, reply any) error
 }
 

@@ -47,7 +47,7 @@ func newEmptyNode(t *testing.T) *testNode {
 	life := lifecycle.New()
 	t.Cleanup(func() {
 		life.Close()
-		life.Wait()
+		life.WaitForGoroutines()
 		noError(t, store.Close())
 	})
 
@@ -116,7 +116,7 @@ func (n *testNode) createPassport() {
 
 // seal appends a seal to the log, and makes the other voters report the same root hash.
 func (n *testNode) seal() {
-	n.Life.Wait() // wait for outstanding calls, which read n.replies
+	n.Life.WaitForGoroutines() // wait for outstanding calls, which read n.replies
 	n.apply(state.SealProposal())
 	n.next, _ = n.State.Log().UnpublishedCheckpoint(n.LogSigner.Host)
 
@@ -160,7 +160,7 @@ func (n *testNode) Members() raft.Configuration {
 	return raft.Configuration{Servers: []raft.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}}}
 }
 
-func (n *testNode) Alone() bool { return false }
+func (n *testNode) IsStandalone() bool { return false }
 
 func (n *testNode) Call(_ context.Context, name, _ string, _, reply any) error {
 	prepared, up := n.replies[name]

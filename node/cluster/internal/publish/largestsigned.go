@@ -30,7 +30,7 @@ func (c *CosignatureCollector) largestSigned(ctx context.Context, timeline uint6
 	if published := c.State.Log().CurrentPublication(); published != nil {
 		size = published.Size
 	}
-	if c.Others.Alone() {
+	if c.Others.IsStandalone() {
 		return max(size, c.LogSigner.LastSignedCheckpointSize(timeline)), true
 	}
 

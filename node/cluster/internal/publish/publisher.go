@@ -130,7 +130,7 @@ func (p *Publisher) logFailure(err error) {
 	p.failure.Store(&failure{term: p.Leader.Leading(), err: err})
 	if time.Since(p.failureLoggedAt) > failureLogInterval {
 		p.failureLoggedAt = time.Now()
-		p.Event(event.PublishingFailed, "the log is not published: "+errtext.TextWithDetails(err), "error", errtext.TextWithDetails(err))
+		p.Event(event.PublishingFailed, "the log is not published: "+errtext.TextWithPrivateDetails(err), "error", errtext.TextWithPrivateDetails(err))
 	}
 }
 

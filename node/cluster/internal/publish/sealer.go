@@ -39,7 +39,7 @@ type Sealer struct {
 
 	Life      *lifecycle.Lifetime
 	State     *state.Store
-	Machine   *fsm.Machine
+	Machine   *fsm.StateMachine
 	Leader    LeaderAppender
 	Writer    Writer
 	Signer    *Signer

@@ -33,7 +33,7 @@ func (p *Publisher) ReasonNotPublishing() error {
 	}
 
 	if _, public := errors.AsType[publicError](err); !public {
-		err = errtext.AddPrivateDetails(errors.New(errtext.PublicCauseOrFallback(err)), errtext.TextForOperator(err))
+		err = errtext.AddPrivateDetails(errors.New(errtext.PublicCauseOrLogHint(err)), errtext.TextForOperator(err))
 	}
 	return fmt.Errorf("the log is not published: %w", err)
 }

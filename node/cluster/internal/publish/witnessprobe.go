@@ -58,7 +58,7 @@ func (w *WitnessProbe) Run() {
 
 	var lastPublished *state.Publication
 	wasPending := false
-	w.Life.Repeat(witnessProbeInterval, func() {
+	w.Life.RepeatUntilClosing(witnessProbeInterval, func() {
 		published := w.State.Log().CurrentPublication()
 		_, pending := w.State.Log().UnpublishedCheckpoint(w.LogSigner.Host)
 		overdue := pending && wasPending && published == lastPublished
@@ -84,7 +84,7 @@ func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 		return false
 	}
 
-	signers := logsigner.CosignedByWitness(trust, published.Checkpoint)
+	signers := logsigner.CosignatureStatusByWitness(trust, published.Checkpoint)
 	return trust.IsFirstQuorum(signers) && !trust.IsQuorum(signers)
 }
 

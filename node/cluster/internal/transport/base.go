@@ -13,8 +13,8 @@ type BaseTransport struct {
 	sendToSelf func(id raft.ServerID) // sends a TimeoutNow request to this node
 }
 
-// NewLoopback returns the transport of a standalone node, which has no network.
-func NewLoopback(nodeName string) *BaseTransport {
+// NewLoopbackTransport returns the transport of a standalone node, which has no network.
+func NewLoopbackTransport(nodeName string) *BaseTransport {
 	address, own := raft.NewInmemTransport(raft.ServerAddress(nodeName))
 	_, sender := raft.NewInmemTransport("")
 	sender.Connect(address, own)
@@ -25,9 +25,9 @@ func NewLoopback(nodeName string) *BaseTransport {
 	return &BaseTransport{Transport: own, sendToSelf: sendToSelf}
 }
 
-// NewNetwork returns a transport that reaches the other nodes over the given links. It receives messages only from the nodes that
+// NewNetworkTransport returns a transport that reaches the other nodes over the given links. It receives messages only from the nodes that
 // the callback accepts.
-func NewNetwork(links peerrpc.Links, acceptsPeer func(peerName string) bool) (*BaseTransport, error) {
+func NewNetworkTransport(links peerrpc.Links, acceptsPeer func(peerName string) bool) (*BaseTransport, error) {
 	if guard, ok := links.(peerrpc.RaftConnFilter); ok {
 		guard.GuardRaft(acceptsPeer)
 	}

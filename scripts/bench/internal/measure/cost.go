@@ -31,15 +31,15 @@ func (c WriteCost) PerWrite(total int64) float64 { return float64(total) / float
 
 // MeasureBatchWrites submits writeCount operations in batches, and returns their cost.
 func (n *Node) MeasureBatchWrites(writeCount int, signedOperationAt func(i int) []byte) (WriteCost, error) {
-	return n.MeasureCost(writeCount, func() error { return n.SubmitAll(writeCount, signedOperationAt) })
+	return n.MeasureWriteCost(writeCount, func() error { return n.SubmitAll(writeCount, signedOperationAt) })
 }
 
-// MeasureCost runs sendWrites, which makes writeCount writes. MeasureCost then waits for the resulting compactions, and returns
+// MeasureWriteCost runs sendWrites, which makes writeCount writes. MeasureWriteCost then waits for the resulting compactions, and returns
 // the total cost.
 //
 // Bytes are counted at the write() system calls, because the kernel's count of written pages overstates Bolt's small rewrites.
 // Bytes that went neither to the state's files nor to this client are attributed to the Raft log.
-func (n *Node) MeasureCost(writeCount int, sendWrites func() error) (WriteCost, error) {
+func (n *Node) MeasureWriteCost(writeCount int, sendWrites func() error) (WriteCost, error) {
 	before, err := n.ResourceUsage()
 	if err != nil {
 		return WriteCost{}, err
@@ -126,7 +126,7 @@ func (n *Node) AwaitCompactions() error {
 
 // tableSizes returns the sizes of the state's files, by name.
 func (n *Node) tableSizes() (map[string]int64, error) {
-	files, err := os.ReadDir(n.Path("data/state"))
+	files, err := os.ReadDir(n.FilePath("data/state"))
 	if err != nil {
 		return nil, err
 	}
@@ -140,8 +140,8 @@ func (n *Node) tableSizes() (map[string]int64, error) {
 	return sizes, nil
 }
 
-// StateBytes returns the size of the state's files.
-func (n *Node) StateBytes() (total int64, err error) {
+// StateSizeOnDisk returns the size of the state's files.
+func (n *Node) StateSizeOnDisk() (total int64, err error) {
 	sizes, err := n.tableSizes()
 	for _, size := range sizes {
 		total += size

@@ -49,7 +49,7 @@ func (n *Node) MeasureMixedLoad(template *population.Population, duration time.D
 		return err
 	})
 
-	lookups, lookupErr := n.Bench("resolve", "--ids", n.Path("ids"), "--rate", MixedLookupsPerSecond, "--duration", duration)
+	lookups, lookupErr := n.RunDcannBench("resolve", "--ids", n.FilePath("ids"), "--rate", MixedLookupsPerSecond, "--duration", duration)
 	writeErr := writer.Wait()
 	after, ticksErr := readMachineTicks()
 	if err := errors.Join(lookupErr, writeErr, ticksErr); err != nil {

@@ -29,7 +29,7 @@ func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	dir, err := filepath.Abs(dir)
 	s.Must(err)
 	n := &Node{site: s, dir: dir}
-	s.Must(cgroup.DropPageCache(n.Path("data")))
+	s.Must(cgroup.DropPageCache(n.FilePath("data")))
 
 	if memoryMiB > 0 {
 		limited, err := s.WithMemoryLimit(memoryMiB << 20)
@@ -42,12 +42,12 @@ func StartNode(s *sitetest.Site, dir string, memoryMiB int64) *Node {
 	}
 
 	n.Process = s.NewServer("node", "serve --dev --http 127.0.0.1:0")
-	n.Process.Args = append(n.Process.Args, "--data", n.Path("data"))
+	n.Process.Args = append(n.Process.Args, "--data", n.FilePath("data"))
 	n.Start()
 	return n
 }
 
-func (n *Node) Path(fileName string) string { return filepath.Join(n.dir, fileName) }
+func (n *Node) FilePath(fileName string) string { return filepath.Join(n.dir, fileName) }
 
 // URL returns the node's address, which changes with each Start.
 func (n *Node) URL() string { return n.url }
@@ -63,8 +63,8 @@ type BenchResult struct {
 	Errors               map[string]int
 }
 
-// RunCommand runs a dcann command against the node, and returns its output.
-func (n *Node) RunCommand(args ...any) (string, error) {
+// RunDcann runs a dcann command against the node, and returns its output.
+func (n *Node) RunDcann(args ...any) (string, error) {
 	cmd := n.site.WithEnv("DCANN_REGISTRY=" + n.url).CommandForProgram(n.site.Program)
 	for _, arg := range args {
 		cmd.Args = append(cmd.Args, fmt.Sprint(arg))
@@ -72,9 +72,9 @@ func (n *Node) RunCommand(args ...any) (string, error) {
 	return proc.ExecOutput(n.site.T.Context(), cmd)
 }
 
-// Bench runs "dcann bench" against the node. A single failed request is an error.
-func (n *Node) Bench(args ...any) (result BenchResult, err error) {
-	out, err := n.RunCommand(append([]any{"-o", "json", "bench"}, args...)...)
+// RunDcannBench runs "dcann bench" against the node. A single failed request is an error.
+func (n *Node) RunDcannBench(args ...any) (result BenchResult, err error) {
+	out, err := n.RunDcann(append([]any{"-o", "json", "bench"}, args...)...)
 	if err != nil {
 		return result, err
 	}

@@ -27,7 +27,7 @@ func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
 		return LookupCost{}, err
 	}
 
-	result, err := n.Bench("resolve", "--ids", n.Path("ids"), "--conns", 32, "--duration", duration)
+	result, err := n.RunDcannBench("resolve", "--ids", n.FilePath("ids"), "--conns", 32, "--duration", duration)
 	if err != nil {
 		return LookupCost{}, err
 	}

@@ -57,9 +57,9 @@ func (n *Node) TransferLeadership(ctx context.Context, newLeader *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: name}, nil)
 }
 
-// Leader queries all nodes, and returns the leader of the highest term reported, and that term. It returns nil if no node reports
+// LeaderAndTerm queries all nodes, and returns the leader of the highest term reported, and that term. It returns nil if no node reports
 // a leader.
-func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
+func (f *Fleet) LeaderAndTerm(ctx context.Context) (*Node, uint64) {
 	type said struct {
 		overview wire.Overview
 		ok       bool
@@ -91,8 +91,8 @@ func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 	return leader, term
 }
 
-// Ready reports whether the node says that it is ready.
-func (n *Node) Ready(ctx context.Context) bool {
+// IsReady reports whether the node says that it is ready.
+func (n *Node) IsReady(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_, err := probe.Get(ctx, http.DefaultClient, n.URL()+wire.PathReady)
@@ -111,7 +111,7 @@ func (f *Fleet) WaitHealthy(ctx context.Context) error {
 }
 
 func (f *Fleet) missing(ctx context.Context) string {
-	leader, _ := f.Leader(ctx)
+	leader, _ := f.LeaderAndTerm(ctx)
 	if leader == nil {
 		return "nobody leads"
 	}
@@ -135,7 +135,7 @@ func (f *Fleet) missing(ctx context.Context) string {
 			return fmt.Sprintf("%s votes: %v", n.Name, s.Voter)
 		case !s.Healthy:
 			return n.Name + " is not healthy"
-		case !n.Ready(ctx):
+		case !n.IsReady(ctx):
 			return n.Name + " is not ready"
 		}
 	}

@@ -80,8 +80,8 @@ type ExitResult struct {
 	Stderr string
 }
 
-// LastError returns the error message that the process printed as it exited. It is empty if the process had to be killed.
-func (e ExitResult) LastError() string {
+// ExitMessage returns the error message that the process printed as it exited. It is empty if the process had to be killed.
+func (e ExitResult) ExitMessage() string {
 	// The log may be in text or JSON format.
 	i := max(strings.LastIndex(e.Stderr, "dcann: "), strings.LastIndex(e.Stderr, `"msg":"exiting"`))
 	if e.Code < 0 || i < 0 {
@@ -94,7 +94,7 @@ func (e ExitResult) String() string {
 	if e.Code < 0 {
 		return "it did not end, but ran on these data"
 	}
-	return fmt.Sprintf("exit status %d: %s", e.Code, e.LastError())
+	return fmt.Sprintf("exit status %d: %s", e.Code, e.ExitMessage())
 }
 
 // RunOnForeignData kills the node, and runs it on a data directory that is not the node's own. The run lasts until the node exits
@@ -138,7 +138,7 @@ func (n *Node) runUnready(ctx context.Context, data string) (ExitResult, error) 
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
 	watch.Go(func() {
-		for ctx.Err() == nil && !n.Ready(ctx) {
+		for ctx.Err() == nil && !n.IsReady(ctx) {
 			time.Sleep(50 * time.Millisecond)
 		}
 		cancel()

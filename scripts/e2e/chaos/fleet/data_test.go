@@ -65,10 +65,10 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 func TestLastErrorIsExtractedFromProcessOutput(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
-	if got, want := (ExitResult{UsageExitCode, output}).LastError(), "dcann: usage: the data of node n1\nsecond line"; got != want {
+	if got, want := (ExitResult{UsageExitCode, output}).ExitMessage(), "dcann: usage: the data of node n1\nsecond line"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if got := (ExitResult{-1, output}).LastError(); got != "" {
+	if got := (ExitResult{-1, output}).ExitMessage(); got != "" {
 		t.Errorf("killed process: got the verdict %q, want none", got)
 	}
 }

@@ -117,8 +117,8 @@ func (f *Fleet) VoterNodes() []*Node { return f.nodes[:VoterCount] }
 // Replica returns the node that never votes.
 func (f *Fleet) Replica() *Node { return f.nodes[VoterCount] }
 
-// HasNamespaces reports whether each node has its own network namespace, so that links can be cut.
-func (f *Fleet) HasNamespaces() bool { return f.config.Namespaces }
+// HasNetworkNamespaces reports whether each node has its own network namespace, so that links can be cut.
+func (f *Fleet) HasNetworkNamespaces() bool { return f.config.Namespaces }
 
 // SupportsDiskFaults reports whether the nodes have file systems of their own.
 func (f *Fleet) SupportsDiskFaults() bool { return f.config.Disks }
@@ -126,15 +126,15 @@ func (f *Fleet) SupportsDiskFaults() bool { return f.config.Disks }
 // SupportsClockFaults reports whether the nodes' clocks can be set wrong.
 func (f *Fleet) SupportsClockFaults() bool { return f.clocks }
 
-// RunCommand runs dcann as an operator would, and returns its output.
-func (f *Fleet) RunCommand(ctx context.Context, args ...string) (string, error) {
+// RunDcann runs dcann as an operator would, and returns its output.
+func (f *Fleet) RunDcann(ctx context.Context, args ...string) (string, error) {
 	r, err := proc.Exec(ctx, f.site.CommandForProgram(f.site.Program, args...))
 	return r.Stdout + r.Stderr, cmp.Or(err, r.Err())
 }
 
 // RunClusterCommand runs "dcann cluster" with the given subcommand against n's admin socket.
 func (f *Fleet) RunClusterCommand(ctx context.Context, n *Node, subcommand string, args ...string) (string, error) {
-	return f.RunCommand(ctx, append([]string{"cluster", subcommand, "--admin", n.admin()}, args...)...)
+	return f.RunDcann(ctx, append([]string{"cluster", subcommand, "--admin", n.admin()}, args...)...)
 }
 
 // CutLink drops all packets in one direction between two nodes, until RestoreLink is called. It needs Config.Namespaces.

@@ -80,8 +80,8 @@ func (n *Node) RestartWithEditedFile(file string, edit func(oldContent []byte) [
 	return func() error { return restart(oldContent) }, restart(edit(oldContent))
 }
 
-// Metric returns the value of a metric without labels.
-func (n *Node) Metric(ctx context.Context, metricName string) (float64, error) {
+// ReadMetric returns the value of a metric without labels.
+func (n *Node) ReadMetric(ctx context.Context, metricName string) (float64, error) {
 	var text []byte
 	if err := n.callAdmin(ctx, "GET", wire.PathMetrics, nil, &text); err != nil {
 		return 0, err

@@ -217,8 +217,8 @@ func (n *Node) stopped() bool {
 	return len(fields) > 0 && fields[0] == "T"
 }
 
-// UnexpectedExits returns the number of unexpected exits of the node's processes, by exit status.
-func (n *Node) UnexpectedExits() map[string]int {
+// UnexpectedExitCounts returns the number of unexpected exits of the node's processes, by exit status.
+func (n *Node) UnexpectedExitCounts() map[string]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.exits)

@@ -34,7 +34,7 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 	l.expectUnready(ctx, n, by)
 	l.recovered(ctx, WrongClock) // the other nodes must keep accepting writes
 	l.pause(ctx, 500, 2500)
-	if n.Ready(ctx) {
+	if n.IsReady(ctx) {
 		l.reportWrongClock(n, by)
 	}
 
@@ -63,7 +63,7 @@ func wrongBy(part float64, back bool) time.Duration {
 
 // expectUnready waits for n, whose clock is wrong, to report that it is not ready.
 func (l *lane) expectUnready(ctx context.Context, n *fleet.Node, by time.Duration) {
-	for deadline := time.Now().Add(recoveryTimeout); n.Ready(ctx); l.pause(ctx, 50, 50) {
+	for deadline := time.Now().Add(recoveryTimeout); n.IsReady(ctx); l.pause(ctx, 50, 50) {
 		if time.Now().After(deadline) {
 			l.reportWrongClock(n, by)
 			return

@@ -75,7 +75,7 @@ func clonedNode(ctx context.Context, l *lane) error {
 
 	l.config.Log.Info("cloned node", "node", n.Name)
 	return l.withCopy(ctx, ClonedNode, n, func(data string) error {
-		exits := fmt.Sprint(n.UnexpectedExits())
+		exits := fmt.Sprint(n.UnexpectedExitCounts())
 		trying, stop := context.WithTimeout(ctx, recoveryTimeout)
 		defer stop()
 		end, err := n.RunClone(trying, data)
@@ -84,11 +84,11 @@ func clonedNode(ctx context.Context, l *lane) error {
 			return err
 		case ctx.Err() != nil:
 			return errSkipped
-		case end.Code <= 0 || !strings.Contains(end.LastError(), "under the name"):
+		case end.Code <= 0 || !strings.Contains(end.ExitMessage(), "under the name"):
 			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf(
 				"a clone of %s ran beside it: expected that it ends by itself and says why, within %v: %s", n.Name, recoveryTimeout, end)})
-		case fmt.Sprint(n.UnexpectedExits()) != exits:
-			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.UnexpectedExits())})
+		case fmt.Sprint(n.UnexpectedExitCounts()) != exits:
+			l.config.Violation(history.Violation{Kind: history.DuplicateNode, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.UnexpectedExitCounts())})
 		}
 
 		l.recovered(ctx, ClonedNode, n)
@@ -120,7 +120,7 @@ func (l *lane) withCopy(ctx context.Context, kind Kind, n *fleet.Node, do func(d
 // expectDataRejected reports a violation unless n refused to start on the owner node's data, with an error message that names the
 // owner.
 func (l *lane) expectDataRejected(n, owner *fleet.Node, end fleet.ExitResult) {
-	if end.Code != fleet.UsageExitCode || !strings.Contains(end.LastError(), "node "+owner.Name) {
+	if end.Code != fleet.UsageExitCode || !strings.Contains(end.ExitMessage(), "node "+owner.Name) {
 		l.config.Violation(history.Violation{Kind: history.ForeignData, Detail: fmt.Sprintf(
 			"%s was started on the data of %s: expected exit status %d and an error that names %s: %s", n.Name, owner.Name, fleet.UsageExitCode, owner.Name, end)})
 	}

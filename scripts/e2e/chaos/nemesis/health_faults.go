@@ -111,7 +111,7 @@ func noKey(ctx context.Context, p TargetVoter) (func() error, error) {
 func misconfigure(ctx context.Context, p TargetVoter, file string, edit func([]byte) []byte) (func() error, error) {
 	undo, err := p.RestartWithEditedFile(file, edit)
 	if err == nil {
-		err = testkit.Poll(ctx, recoveryTimeout, testkit.ConditionAsErrorFunc(p.Name+" is ready", func() bool { return p.Ready(ctx) }))
+		err = testkit.PollUntilOK(ctx, recoveryTimeout, testkit.ConditionAsErrorFunc(p.Name+" is ready", func() bool { return p.IsReady(ctx) }))
 	}
 	if err == nil && p.Leads {
 		ctx, cancel := context.WithTimeout(ctx, recoveryTimeout)
@@ -126,7 +126,7 @@ func frozen(ctx context.Context, p TargetVoter) (func() error, error) {
 		p.Unfreeze()
 		return nil
 	}
-	return heal, testkit.Poll(ctx, recoveryTimeout, testkit.ConditionAsErrorFunc(p.Name+" is frozen", p.Freeze))
+	return heal, testkit.PollUntilOK(ctx, recoveryTimeout, testkit.ConditionAsErrorFunc(p.Name+" is frozen", p.Freeze))
 }
 
 func cannotBeCalled(_ context.Context, p TargetVoter) (func() error, error) { return p.BlockPeerPort() }

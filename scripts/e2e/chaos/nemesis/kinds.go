@@ -43,8 +43,8 @@ var lanes = []struct {
 		{RestartAll, nil, restartAll},
 	}},
 	{"wires", 1000, 3000, []fault{
-		{Partition, (*fleet.Fleet).HasNamespaces, partition},
-		{OneWayLoss, (*fleet.Fleet).HasNamespaces, oneWay},
+		{Partition, (*fleet.Fleet).HasNetworkNamespaces, partition},
+		{OneWayLoss, (*fleet.Fleet).HasNetworkNamespaces, oneWay},
 	}},
 	{"disks", 2500, 5000, []fault{
 		{FullDisk, (*fleet.Fleet).SupportsDiskFaults, fullDisk},

@@ -113,8 +113,8 @@ func (n *Nemesis) Run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// InjectedCounts returns how many faults of each kind were injected so far.
-func (n *Nemesis) InjectedCounts() map[Kind]int {
+// InjectedFaultCounts returns how many faults of each kind were injected so far.
+func (n *Nemesis) InjectedFaultCounts() map[Kind]int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return maps.Clone(n.done)
@@ -184,7 +184,7 @@ func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 // gains or loses leadership while the lane waits for that node, the method starts again.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
-		leader, _ := l.fleet.Leader(ctx)
+		leader, _ := l.fleet.LeaderAndTerm(ctx)
 		if leader == nil {
 			l.pause(ctx, 50, 50)
 			continue
@@ -193,7 +193,7 @@ func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.N
 		if !l.claims.one(ctx, n) {
 			return nil, errSkipped
 		}
-		if now, _ := l.fleet.Leader(ctx); (now == n) == (leader == n) {
+		if now, _ := l.fleet.LeaderAndTerm(ctx); (now == n) == (leader == n) {
 			return n, nil
 		}
 		l.claims.free(n)
@@ -231,7 +231,7 @@ func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) 
 	before := l.config.Acknowledged()
 	missing := retry.Run(ctx, retry.Policy{For: recoveryTimeout, First: 20 * time.Millisecond}, func() error {
 		for _, n := range nodes {
-			if !n.Ready(ctx) {
+			if !n.IsReady(ctx) {
 				return errors.New(n.Name + " is not ready")
 			}
 		}

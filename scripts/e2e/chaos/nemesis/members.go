@@ -107,7 +107,7 @@ func remove(ctx context.Context, leader, n *fleet.Node) error {
 
 func transfer(ctx context.Context, l *lane) error {
 	pick := l.random.IntN(fleet.VoterCount)
-	leader, _ := l.fleet.Leader(ctx)
+	leader, _ := l.fleet.LeaderAndTerm(ctx)
 	if leader == nil {
 		return errSkipped
 	}
@@ -131,7 +131,7 @@ func transfer(ctx context.Context, l *lane) error {
 func (l *lane) insist(ctx context.Context, failure string, what func(context.Context, *fleet.Node) error) bool {
 	ctx = context.WithoutCancel(ctx)
 	for deadline := time.Now().Add(recoveryTimeout); time.Now().Before(deadline); l.pause(ctx, 100, 100) {
-		leader, _ := l.fleet.Leader(ctx)
+		leader, _ := l.fleet.LeaderAndTerm(ctx)
 		if leader == nil {
 			continue
 		}

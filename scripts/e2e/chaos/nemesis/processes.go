@@ -121,7 +121,7 @@ func restartAll(ctx context.Context, l *lane) error {
 func stalledLog(ctx context.Context, l *lane) error {
 	n := l.fleet.VoterNodes()[l.random.IntN(fleet.VoterCount)]
 	leads := l.random.IntN(2) == 0
-	if leader, _ := l.fleet.Leader(ctx); leads && leader != nil {
+	if leader, _ := l.fleet.LeaderAndTerm(ctx); leads && leader != nil {
 		n = leader
 	}
 	l.config.Log.Info("stalled log", "node", n.Name)

@@ -45,7 +45,7 @@ const (
 )
 
 func NewCommand(session *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(Kind, session, &cobra.Command{
+	c := serving.ConfigureServerCommand(Kind, session, &cobra.Command{
 		Use:   "attestor --attestor DID --sign-key FILE --data DIR --kind KIND --oidc-issuer URL --oidc-client-id ID …",
 		Short: "run a server that attests identities by OpenID Connect login",
 		Long: `Runs an attestor. A wallet redirects the holder here to log in at your OpenID Connect provider. The
@@ -65,7 +65,7 @@ time. For in-person checks, see dcann attest.`,
 }
 
 func newReleaseCommand(a *program.Session) *cobra.Command {
-	return serving.MakeAdminCommand(Kind, a, &cobra.Command{
+	return serving.ConfigureAdminCommand(Kind, a, &cobra.Command{
 		Use:   "release ACCOUNT|PASSPORT",
 		Short: "unlink a customer's lost passport, so that a new one can be linked",
 		Long: `Unlinks an account, given by its sub at your provider, or all accounts of a passport. Verify first
@@ -246,7 +246,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.App
 	c.Now = time.Now
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
 
-	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
+	if c.Accounts, err = attestor.OpenAccountLinkStore(filepath.Join(env.Service.Data, accountsFile)); err != nil {
 		return nil, errtag.Usage(err)
 	}
 	handler, err := attestor.New(c)
@@ -266,7 +266,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.App
 		return links, err
 	}))
 
-	return &orgserver.AppHooks{Public: handler, Admin: admin, Run: server.AsJob(handler.Run), Close: c.Accounts.Close,
+	return &orgserver.AppHooks{Public: handler, Admin: admin, Run: server.JobThatCannotFail(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.CheckList {
 			return readiness.CheckList{
 				readiness.Fail.Check("attesting", handler.CheckReady()),

@@ -30,7 +30,7 @@ const (
 )
 
 func NewCommand(session *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(Kind, session, &cobra.Command{
+	c := serving.ConfigureServerCommand(Kind, session, &cobra.Command{
 		Use:   "coalition --coalition DID --sign-key FILE --questions FILE --class CLASS --data DIR",
 		Short: "run a server that publishes statistics for peer comparison",
 		Long: `Runs a coalition, which serves an offer and its questions on its accredited domain. Holders who
@@ -48,7 +48,7 @@ Like a gate, it needs --trust, or --zone and --zone-root.`,
 }
 
 func newStatusCommand(a *program.Session) *cobra.Command {
-	return serving.MakeAdminCommand(Kind, a, &cobra.Command{
+	return serving.ConfigureAdminCommand(Kind, a, &cobra.Command{
 		Use:   "status",
 		Short: "show the members at each vault, and when the next table is due",
 		Long: `Shows the results of the running coalition's last poll of the vaults. Keep these numbers private:
@@ -131,9 +131,9 @@ If a vault is unreachable, nothing is published and the exit code is 3.`,
 		Annotations: map[string]string{cli.SideEffectAnnotation: cli.Commits},
 	}
 	partial := c.Flags().Bool("partial", false, "publish without unreadable answers, and without vaults that exceed max-members")
-	return serving.MakeAdminCommand(Kind, a, c, func(ctx context.Context, o *settings.AdminClient, _ []string) (err error) {
+	return serving.ConfigureAdminCommand(Kind, a, c, func(ctx context.Context, o *settings.AdminClient, _ []string) (err error) {
 		var asked bool
-		if (&cli.Prompt{Session: a}).Interactive() {
+		if (&cli.Prompt{Session: a}).IsInteractive() {
 			if asked, err = askIfFew(ctx, a, o); err != nil {
 				return err
 			}

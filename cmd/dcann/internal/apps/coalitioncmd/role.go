@@ -111,7 +111,7 @@ func parseQuestions(text []byte) (*compare.Questions, error) {
 	q, err := compare.ParseQuestions(text)
 	var written compare.Questions
 	if err != nil {
-		if plain := input.Unmarshal(text, &written); plain != nil && formatversion.CheckJSON("", text, 1) == nil {
+		if plain := input.DecodeHandwrittenJSON(text, &written); plain != nil && formatversion.CheckJSON("", text, 1) == nil {
 			return nil, plain
 		}
 	}
@@ -164,7 +164,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.App
 		return c.PublishTableNow(r.Context(), r.FormValue("partial") == "true")
 	}))
 
-	return &orgserver.AppHooks{Public: c.Handler(), Admin: admin, Run: server.AsJob(c.Run),
+	return &orgserver.AppHooks{Public: c.Handler(), Admin: admin, Run: server.JobThatCannotFail(c.Run),
 		Checks: func() readiness.CheckList { return checks(c.Status()) },
 		Close: func() error {
 			config.Company.Close()

@@ -54,9 +54,9 @@ func (r *askFlags) signInAlone() bool {
 		"frequency", "retention", "onward", "terms", "terms-file", "pay", "discount"}, r.flags.Changed)
 }
 
-// AddRequestFlags defines the flags that describe the access which a company requests. To get their values, call the returned
+// AddAccessRequestFlags defines the flags that describe the access which a company requests. To get their values, call the returned
 // function after parsing.
-func AddRequestFlags(f *pflag.FlagSet) func() (grant.Ask, error) {
+func AddAccessRequestFlags(f *pflag.FlagSet) func() (grant.Ask, error) {
 	r := new(askFlags)
 	r.add(f)
 	return r.ask

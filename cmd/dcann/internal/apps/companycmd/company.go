@@ -34,7 +34,7 @@ func (a *companyOptions) addVaultFlags(c *cobra.Command) *cobra.Command {
 	a.addKeyFlags(c)
 	c.Flags().BoolVar(&a.private, "allow-private", false, "allow vaults at private or loopback addresses (DCANN_ALLOW_PRIVATE)")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		return a.session.SetFromEnv(c.Flags().Lookup("allow-private"))
+		return a.session.SetFlagFromEnv(c.Flags().Lookup("allow-private"))
 	}
 	cli.RequireFlags(c, "key")
 	return c
@@ -92,7 +92,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	}
 
 	text := string(saved)
-	signed := program.LastJWS(text)
+	signed := program.FindLastJWS(text)
 	if signed == "" {
 		return errtag.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
 	}
@@ -107,7 +107,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	replaced := func(_, successor *grant.Grant) {
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.session.Say("the grant was replaced by %s at the vault %s", successor.Name, successor.Aud)
-		if err := outfile.Rewrite(file, []byte(text)); err != nil {
+		if err := outfile.ReplaceContent(file, []byte(text)); err != nil {
 			a.session.Say("WARNING: the grant file could not be updated: %v. Save this replacement grant yourself, "+
 				"since the old vault may close: %s",
 				err, successor.Text())

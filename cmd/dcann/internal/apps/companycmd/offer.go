@@ -89,7 +89,7 @@ Existing grants, and your promises in them, stay in force.`,
 	}
 
 	addFileFlag(c, &opts.file)
-	program.EditedFile.DeclareFlag(c.Flags(), "file")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "file")
 	c.RunE = func(_ *cobra.Command, ids []string) error {
 		opts.ids = ids
 		return runOfferWithdraw(opts)
@@ -136,10 +136,10 @@ type shownOffer struct {
 }
 
 func showOfferFile(s *program.Session, f *offers.File) error {
-	if f.Lines() == nil {
+	if f.OffersWithLineNumbers() == nil {
 		s.Say("%s has no offers", f.Path)
 	}
-	return showOfferLines(s, f.Lines())
+	return showOfferLines(s, f.OffersWithLineNumbers())
 }
 
 func showOfferLines(session *program.Session, lines []grant.OfferLine) error {

@@ -46,7 +46,7 @@ Wallets match the tags and title against holders' wishes, so use tags in your cu
 	c.Flags().StringVar(&opts.listing.Title, "title", "", "title shown to holders, at most 100 characters")
 	c.Flags().StringSliceVar(&opts.listing.Tags, "tag", nil, "1 to 16 keywords, using a-z, 0-9 and -")
 	addFileFlag(c, &opts.file)
-	program.EditedFile.DeclareFlag(c.Flags(), "file")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -37,7 +37,7 @@ unchanged, and the exit code is 1.`,
 	}
 
 	addFileFlag(c, &opts.file)
-	program.EditedFile.DeclareFlag(c.Flags(), "file")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "file")
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
 	c.RunE = func(c *cobra.Command, ids []string) error {

@@ -19,7 +19,7 @@ var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddres
 	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
 
 func NewCommand(session *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(Kind, session, &cobra.Command{
+	c := serving.ConfigureServerCommand(Kind, session, &cobra.Command{
 		Use:   "connector --config FILE",
 		Short: `give your web application "Sign in with your data passport", an API and webhooks`,
 		Long: `Runs a connector, which gives your applications an OpenID Connect provider, a REST API for customer

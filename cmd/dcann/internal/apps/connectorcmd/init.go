@@ -68,7 +68,7 @@ If the company is already registered, pass --company and --sign-key instead of -
 	f := c.Flags()
 	o := &initOptions{session: a, flags: f, dir: orginit.ConfigDir{Session: a}}
 	f.StringVar(&o.dir.Name, "dir", "", "directory for the settings, the keys and the data")
-	program.EditedFile.DeclareFlag(f, "dir")
+	program.EditedFile.MarkFlagAsOutput(f, "dir")
 	f.StringVar(&o.name, "name", "", "the company's legal name")
 	f.StringVar(&o.rotation, "key", "", "the company's rotation key, which adds uses (default DIR/"+orginit.RotationKeyFile+")")
 	o.first.add(f)
@@ -135,7 +135,7 @@ func (o *initOptions) run(ctx context.Context) error {
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
 	s := Kind.AddFlagsToSubcommand(o.session, nil)
 	r := roleOf(s)
-	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
+	if err := settings.SetFlagsFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
 		return "", none, err
 	}
 
@@ -146,7 +146,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 		checked = id
 	} else { // only the country matters here, so validate with a dummy identifier
 		var country registry.Country
-		country, err = o.dir.Country(ctx, "")
+		country, err = o.dir.CountryOfOrg(ctx, "")
 		checked = registry.ID("did:dcann:" + string(country) + ":bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy")
 	}
 	if err != nil {
@@ -272,6 +272,6 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 			}
 		}
 		fmt.Fprintf(w, "4. Give your application the issuer %s, and its id and secrets from %s.\n", s.URL, file)
-		o.dir.PrintKeyAdvice(w)
+		o.dir.PrintAdviceToMoveKeys(w)
 	})
 }

@@ -84,7 +84,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 
 	files := map[string][]byte{"app.secret": []byte(rand.Text() + rand.Text() + "\n"),
 		"app.webhook-secret": []byte(webhooks.NewSigningSecret() + "\n")}
-	if s.Trust, err = o.dir.TrustSettings(files); err != nil {
+	if s.Trust, err = o.dir.PrepareTrustSettings(files); err != nil {
 		return nil, err
 	}
 	if s.Company != "" {

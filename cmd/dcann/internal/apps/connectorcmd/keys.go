@@ -22,7 +22,7 @@ func serveRotateKeys(p *login.Provider) http.Handler {
 }
 
 func newRotateKeysCommand(a *program.Session) *cobra.Command {
-	return serving.MakeAdminCommand(Kind, a, &cobra.Command{
+	return serving.ConfigureAdminCommand(Kind, a, &cobra.Command{
 		Use:   "rotate-keys",
 		Short: "replace the login keys at once, after a leak",
 		Long: `Replaces the keys that sign ID tokens and encrypt login state, on all connectors that share --store.

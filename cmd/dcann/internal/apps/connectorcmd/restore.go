@@ -46,7 +46,7 @@ delete them again. The login keys are new, so logins in progress must start agai
 	o := new(backupflags.Restore)
 	o.AddTo(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return o.Finish(c.Context(), "connector", runRestore(c.Context(), a, s, o, args))
+		return o.CloseAndRecordOutcome(c.Context(), "connector", runRestore(c.Context(), a, s, o, args))
 	}
 	return c
 }
@@ -120,7 +120,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 	a := s.Session
 	a.Say("WARNING: once started, this connector acts as the original, so stop that first. To only test a backup, use --rehearse")
 
-	contacts, err := customers.ListOutboundTargets(ctx, rows)
+	contacts, err := customers.ListServersToContact(ctx, rows)
 	if err != nil {
 		a.Say("WARNING: cannot tell which webhooks and vaults the connector will call: %v", err)
 		return

@@ -86,7 +86,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (_ *orgserver.A
 				return nil
 			})
 			all.Go(func() error {
-				return httpservice.ServeUntil(ctx, httpservice.NewHTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
+				return httpservice.ServeUntilCancelled(ctx, httpservice.NewHTTPServer(api, env.Log), listener, env.Service.Grace, env.Log)
 			})
 			return all.Wait()
 		},

@@ -39,7 +39,7 @@ type role struct {
 	defaults, scopes, applications, wallets, offers settings.YAMLMapping
 }
 
-func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) }
+func roleOf(s *settings.Settings) *role { return orgrole.OrgRoleOf(s.Role).(*role) }
 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags
@@ -118,7 +118,7 @@ func (r *role) readTrees() error {
 
 func (r *role) addScope(e settings.YAMLEntry) error {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	read := companycmd.AddRequestFlags(f)
+	read := companycmd.AddAccessRequestFlags(f)
 	months := f.Int("months", 0, "")
 	f.Lookup("since").Hidden = true
 	f.Lookup("redirect-uri").Hidden = true

@@ -123,7 +123,7 @@ to 100 per second. With --retry, the listing resumes after a gate restart.`,
 // list takes over an hour. If the response breaks off after some customers, fetchCustomers therefore requests only the rest.
 func fetchCustomers(ctx context.Context, o *operator, month string) ([]gate.Customer, error) {
 	progress := o.NewProgress("customers")
-	defer progress.End()
+	defer progress.ClearLine()
 
 	all := []gate.Customer{}
 	for in := (admin.Request{Month: month}); ; in.After = all[len(all)-1].Passport {
@@ -152,7 +152,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	if a.Output == "csv" {
 		csv := [][]string{customerColumns}
 		for _, c := range all {
-			csv = append(csv, customerCells(c, admin.MonthlyUsage(c, month)))
+			csv = append(csv, customerCells(c, admin.UsageInMonth(c, month)))
 		}
 		return writeCSV(a, csv)
 	}
@@ -160,7 +160,7 @@ func showCustomers(a *program.Session, all []gate.Customer, month string) error 
 	return a.Show(forJSON(all, customerForJSON), func(w io.Writer) {
 		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + month, "SENT", "RECEIVED"}}
 		for _, c := range all {
-			u := admin.MonthlyUsage(c, month)
+			u := admin.UsageInMonth(c, month)
 			text = append(text, []string{string(c.Passport), c.Label, c.Plan, describeStatus(c), storedSize(c, c.Bytes),
 				storedSize(c, c.DeletedBytes), storedSize(c, u.Peak), program.FormatBytes(u.Sent), program.FormatBytes(u.Received)})
 		}

@@ -91,7 +91,7 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 	f.StringVar(&opts.strand, "strand", "", "the name of a folder in the customer's wallet (default files)")
 	f.StringVar(&opts.column, "column", "account", "`name` of the list's column that identifies an account")
 	f.StringVar(&opts.out, "out", "", "CSV `file` to which a list's codes are appended")
-	program.ResumableFile.DeclareFlag(f, "out")
+	program.ResumableFile.MarkFlagAsOutput(f, "out")
 
 	return adminCommand(a, c, func(ctx context.Context, o *operator, args []string) error {
 		if len(args) == 0 {
@@ -102,10 +102,10 @@ If two accounts have the same folder, or one's folder is inside the other's, nei
 }
 
 func inviteOne(ctx context.Context, o *operator, opts *inviteOptions) error {
-	if err := o.RejectFlags("without a list", "out", "column"); err != nil {
+	if err := o.RejectFlagsIfSet("without a list", "out", "column"); err != nil {
 		return err
 	}
-	if err := o.RejectFlags("without --folder", "class", "strand"); err != nil && len(opts.folders) == 0 {
+	if err := o.RejectFlagsIfSet("without --folder", "class", "strand"); err != nil && len(opts.folders) == 0 {
 		return err
 	}
 
@@ -160,7 +160,7 @@ func listInvitations(ctx context.Context, o *operator, _ []string) error {
 	if err := o.longCall(ctx, admin.PathInvitations, admin.Request{}, &all); err != nil {
 		return err
 	}
-	slices.SortFunc(all, gate.Invitation.Compare)
+	slices.SortFunc(all, gate.Invitation.CompareByCreationTime)
 
 	csv := [][]string{{"id", "label", "plan", "quota_bytes", "quota_files", "status", "created", "until", "redeemed", "passport"}}
 	text := [][]string{{"ID", "LABEL", "PLAN", "QUOTA", "UNTIL", "STATUS"}}

@@ -52,7 +52,7 @@ func inviteList(ctx context.Context, o *operator, opts *inviteOptions, path stri
 	if opts.out == "" {
 		return errtag.Usagef("a list needs --out FILE, which gets the only copy of its codes")
 	}
-	if err := o.RejectFlags("with a list, which has a column for it", "label", "folder"); err != nil {
+	if err := o.RejectFlagsIfSet("with a list, which has a column for it", "label", "folder"); err != nil {
 		return err
 	}
 

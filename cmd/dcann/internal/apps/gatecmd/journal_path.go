@@ -104,6 +104,6 @@ func (r *role) forecastHold(s *settings.Settings) []error {
 	return []error{settings.Warning(settings.RollbackWarningPrefix + why)}
 }
 
-func (r *role) adminEnv(s *settings.Settings) admin.Env {
-	return admin.Env{Data: s.Service.Data, Journal: r.revocationsPath(s), BackupDir: s.Backups.Dir, Backups: s.BackupEnv()}
+func (r *role) adminEnv(s *settings.Settings) admin.BackupConfig {
+	return admin.BackupConfig{Data: s.Service.Data, Journal: r.revocationsPath(s), BackupDir: s.Backups.Dir, Backups: s.BackupEnv()}
 }

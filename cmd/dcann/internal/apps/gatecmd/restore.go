@@ -94,7 +94,7 @@ journal. The command rejects a backup that is older than the gate's last write.`
 		if err == nil {
 			err = runRestore(c.Context(), a, o)
 		}
-		return o.Finish(c.Context(), "gate", err)
+		return o.CloseAndRecordOutcome(c.Context(), "gate", err)
 	}
 	return c
 }
@@ -104,7 +104,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 
 	data := o.settings.Service.Data
 	stores := &o.role.stores
-	o.plan, err = gatebackups.NewRestorePlan(ctx, &o.RestoreSelector, gatebackups.Options{Provider: providerIn(o.settings), Replay: o.replay,
+	o.plan, err = gatebackups.NewRestorePlan(ctx, &o.RestoreSelector, gatebackups.RestoreOptions{Provider: providerIn(o.settings), Replay: o.replay,
 		AcceptedCopyTime: o.accepted,
 		ServedTimelines:  servedTimelines(o.replay), Migrating: o.migrate, NoChanges: o.noChanges, IsTestRestore: o.IsTestRestore,
 		HasUpstream: stores.upstream != "", HasBucket: stores.bucket != "", StoresUnknown: o.IsTestRestore && data == ""})
@@ -132,7 +132,7 @@ func runRestore(ctx context.Context, a *program.Session, o *restoreOptions) (err
 				// The main backup passed the test. Clear its name, so that the error does not suggest an older backup.
 				o.Backup = ""
 				return found, fmt.Errorf("%s, which a gate with local files would restore: %w; %s",
-					o.plan.Alternative, err, gatebackups.SecondBackupHint)
+					o.plan.Alternative, err, gatebackups.HowToTestOnlyOneBackup)
 			}
 			return found, nil
 		})

@@ -24,7 +24,7 @@ type role struct {
 	MinFree uint64 `default:"256MiB" setting:"size" help:"reject uploads when free space under --data falls below this"`
 }
 
-func roleOf(s *settings.Settings) *role { return orgrole.Unwrap(s.Role).(*role) }
+func roleOf(s *settings.Settings) *role { return orgrole.OrgRoleOf(s.Role).(*role) }
 
 func (r *role) Add(s *settings.Settings) {
 	f := s.Flags

@@ -70,7 +70,7 @@ overwrites a file.`,
 	}
 	dir := orginit.ConfigDir{Session: session}
 	c.Flags().StringVar(&dir.Name, "dir", "", "directory for the settings, the keys and the data")
-	program.EditedFile.DeclareFlag(c.Flags(), "dir")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "dir")
 	cli.RequireFlags(c, "dir")
 	session.Zone.AddTo(c.Flags())
 
@@ -117,7 +117,7 @@ func (s *firstSettings) create(ctx context.Context, dir orginit.ConfigDir) (text
 	}
 
 	files := map[string][]byte{}
-	if s.Trust, err = dir.TrustSettings(files); err != nil {
+	if s.Trust, err = dir.PrepareTrustSettings(files); err != nil {
 		return nil, err
 	}
 	if err := dir.Create(files); err != nil {
@@ -192,7 +192,7 @@ func (s *firstSettings) check(dir orginit.ConfigDir) error {
 func reportSteps(ctx context.Context, dir orginit.ConfigDir, text []byte) error {
 	file := dir.Path(settingsFile)
 	s := gatecmd.Kind.AddFlagsToSubcommand(dir.Session, nil)
-	if err := settings.SetFromYAML(s.Flags, bytes.NewReader(text), file); err != nil {
+	if err := settings.SetFlagsFromYAML(s.Flags, bytes.NewReader(text), file); err != nil {
 		return err
 	}
 	setting := func(name string) string { return s.Flags.Lookup(name).Value.String() }
@@ -232,6 +232,6 @@ func reportSteps(ctx context.Context, dir orginit.ConfigDir, text []byte) error 
 		}
 		fmt.Fprintln(w)
 		fmt.Fprint(w, "5. Put the revocation journal on another disk, and set up backups: see dcann gate backup --help.\n")
-		dir.PrintKeyAdvice(w)
+		dir.PrintAdviceToMoveKeys(w)
 	})
 }

@@ -33,7 +33,7 @@ func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*com
 	if err != nil {
 		return nil, err
 	}
-	return p.Coalitions.Fetch(ctx, id)
+	return p.Coalitions.FetchOfferAndQuestions(ctx, id)
 }
 
 func newCompareQuestionsCommand(s *program.Session) *cobra.Command {

@@ -63,7 +63,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 	}
 	list, unreached := find(ctx)
 	unreached = cmp.Or(p.Closing.CheckNotClosed(), unreached)
-	list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !opts.all })
+	list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.HasEnded() && !opts.all })
 
 	switch {
 	case len(list) > 0 || unreached != nil:
@@ -110,7 +110,7 @@ func runGrantShow(ctx context.Context, opts *argsOptions, p *holder.Passport) er
 	}
 	return errors.Join(err, opts.session.Show(found, func(w io.Writer) {
 		for _, g := range found {
-			for _, line := range append(g.Lines(), "Status: "+g.Status) {
+			for _, line := range append(g.DescriptionLines(), "Status: "+g.Status) {
 				_ = program.PrintLine(w, "%s", line)
 			}
 		}

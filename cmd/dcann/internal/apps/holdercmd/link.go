@@ -130,7 +130,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 		return errtag.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
 	}
 
-	l, err := p.Links.Add(ctx, attestation, opts.at)
+	l, err := p.Links.VerifyAndStore(ctx, attestation, opts.at)
 	if err != nil {
 		return err
 	}

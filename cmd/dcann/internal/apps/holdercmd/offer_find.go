@@ -33,7 +33,7 @@ func walletHostFlag(c *cobra.Command) {
 // listedOffers fetches all offers from the wallet host at --wallet-url. It records the time of the response in the host argument.
 func listedOffers(ctx context.Context, s *program.Session, host *skew.ServerClock) ([]offers.ListedOffer, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
-	if err := s.SetFromEnv(flag); err != nil {
+	if err := s.SetFlagFromEnv(flag); err != nil {
 		return nil, err
 	}
 	u, err := url.Parse(input.CleanURL(flag.Value.String()))
@@ -53,13 +53,13 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.ServerCloc
 	if err != nil {
 		return nil, err
 	}
-	return offers.ParseList(body, skew.CompareClocks(s.Now(), host).Server)
+	return offers.ParseListResponse(body, skew.CompareClocks(s.Now(), host).Server)
 }
 
 // checkOffer verifies a listed offer, correcting for the skew between the local clock and the wallet host's.
 func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.ServerClock) error {
 	clocks := skew.CompareClocks(s.Now(), host)
-	return clocks.AnnotateError(o.Check(clocks.CorrectedTime()), "wallet host")
+	return clocks.AnnotateError(o.Verify(clocks.CorrectedTime()), "wallet host")
 }
 
 // clockReader is a RoundTripper that updates clock from each response's headers.

@@ -39,7 +39,7 @@ func runOwed(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	if grants == nil && unreached != nil {
 		return unreached
 	}
-	statement, faults := p.Receipts.Debts(ctx, grants)
+	statement, faults := p.Receipts.CalculateDebts(ctx, grants)
 	failed := faultsFirst(opts.session, faults, unreached)
 
 	if opts.session.Output == "csv" {

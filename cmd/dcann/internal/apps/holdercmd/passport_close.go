@@ -44,7 +44,7 @@ dcann passport erase.`,
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "ZIP file for your files, grants and receipts")
-	program.EditedFile.DeclareFlag(c.Flags(), "out")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.abandon, "abandon", false, "close even if files are damaged or vaults are unreachable; you lose that data")
 	cli.RequireFlags(c, "out")
 	return c

@@ -126,7 +126,7 @@ func runStrandMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 
 func runMoveFromCopy(ctx context.Context, opts *strandMoveOptions, p *holder.Passport) error {
 	done, err := p.Rescues.MoveFromExport(ctx, opts.fromCopy, opts.strands, holder.RescueOptions{To: opts.move.To,
-		Invitation: opts.move.Invitation, Grants: opts.grants, Ask: opts.prompt.Interactive(), Abandon: opts.move.Abandon})
+		Invitation: opts.move.Invitation, Grants: opts.grants, Ask: opts.prompt.IsInteractive(), Abandon: opts.move.Abandon})
 	if err != nil {
 		return err
 	}

@@ -176,7 +176,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		return err
 	}
 
-	moves, _ := p.Moves.ListRecordedUnfinishedMoves(ctx, strand)
+	moves, _ := p.Moves.ListUnfinishedMovesOfStrand(ctx, strand)
 	warnOfMoves(opts.session, moves)
 	return showItems(opts.session, items)
 }

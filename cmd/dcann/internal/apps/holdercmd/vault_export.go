@@ -64,9 +64,9 @@ func showProgress(s *program.Session, of *holder.Exporter) {
 		if line == nil {
 			line = s.NewProgress(strand)
 		}
-		line.SetBytes(copied, total)
+		line.SetBytesDone(copied, total)
 		if copied >= total {
-			line.End()
+			line.ClearLine()
 			line = nil
 		}
 	}

@@ -63,7 +63,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 		b.total += max(t.size, 0)
 	}
 	b.progress = b.session.NewProgress(what)
-	defer b.progress.End()
+	defer b.progress.ClearLine()
 
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(filesAtOnce)
@@ -116,7 +116,7 @@ func (b *batch) say(format string, args ...any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.progress != nil {
-		b.progress.End()
+		b.progress.ClearLine()
 	}
 	b.session.Say(format, args...)
 }
@@ -135,7 +135,7 @@ func (b *batch) count(bytes int64) {
 	if b.total > 0 {
 		b.copied = min(b.copied, b.total) // cap the count, because a retried upload is counted twice
 	}
-	b.progress.SetBytes(b.copied, b.total)
+	b.progress.SetBytesDone(b.copied, b.total)
 }
 
 // Write adds len(p) to the progress count, so that a batch can be the writer of an io.TeeReader.

@@ -63,7 +63,7 @@ the vault limits requests, the command waits for a minute, --timeout or --retry.
 	}
 	opts.AddFlags(s, c)
 	c.Flags().StringVar(&opts.out, "out", "", "`file` or directory to write to")
-	program.DownloadFile.DeclareFlag(c.Flags(), "out")
+	program.DownloadFile.MarkFlagAsOutput(c.Flags(), "out")
 	c.Flags().BoolVar(&opts.replace, "replace", false, "overwrite local files that differ, except keys and recovery sheets")
 	return c
 }
@@ -111,7 +111,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	}
 
 	view := fileView{Strand: strand, Name: name, File: target}
-	if refusal := opts.session.CheckOverwrite(target, opts.replace); refusal != nil && existing == outfile.Replace {
+	if refusal := opts.session.CheckSafeToOverwrite(target, opts.replace); refusal != nil && existing == outfile.Replace {
 		if view.Skipped, err = hasContent(target, file); !view.Skipped {
 			return cmp.Or(err, errtag.Usage(refusal))
 		}
@@ -120,7 +120,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 
 	progress := opts.session.NewProgress(name)
 	err = outfile.Save(target, progress.Reader(file.Body, file.ContentLength), existing)
-	progress.End()
+	progress.ClearLine()
 	if err != nil {
 		return cannotWrite(target, err)
 	}
@@ -145,7 +145,7 @@ func hasContent(path string, download *http.Response) (bool, error) {
 
 // targetOf returns the local path for a single download, and whether an existing file may be replaced. The out argument names a
 // file or a directory.
-func targetOf(out, name string) (string, outfile.IfExists, error) {
+func targetOf(out, name string) (string, outfile.OverwritePolicy, error) {
 	info, err := os.Stat(out)
 	switch {
 	case err != nil || info.Mode().IsRegular():
@@ -169,7 +169,7 @@ type downloads struct {
 	out outfile.DownloadDir
 
 	replace  bool
-	existing map[string]outfile.IfExists // keyed by transfer.below
+	existing map[string]outfile.OverwritePolicy // keyed by transfer.below
 }
 
 func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) error {
@@ -252,7 +252,7 @@ func (d *downloads) mayOverwrite(t *transfer) error {
 	if d.existing[t.below] != outfile.Replace { // Save will not overwrite the file, so there is nothing to check
 		return nil
 	}
-	return d.session.CheckOverwrite(t.File, d.replace)
+	return d.session.CheckSafeToOverwrite(t.File, d.replace)
 }
 
 func (d *downloads) get(ctx context.Context, t *transfer) error {

@@ -24,8 +24,8 @@ var (
 )
 
 // replaceable maps each name to Replace if dir lists a file with that name, and otherwise to Refuse.
-func replaceable(dir fs.FS, names ...string) map[string]outfile.IfExists {
-	existing := map[string]outfile.IfExists{}
+func replaceable(dir fs.FS, names ...string) map[string]outfile.OverwritePolicy {
+	existing := map[string]outfile.OverwritePolicy{}
 	spellings := map[string]int{} // number of names with each NFD form
 	for _, name := range names {
 		existing[name] = outfile.Refuse

@@ -18,7 +18,7 @@ func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strin
 
 func TestDownloadReplacesFileOnlyIfNameIsIdentical(t *testing.T) {
 	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}, "e\u0301te\u0301": {}}}
-	want := map[string]outfile.IfExists{
+	want := map[string]outfile.OverwritePolicy{
 		"scans/a.pdf": outfile.Replace,
 		"scans/A.pdf": outfile.Refuse,
 		"Scans/a.pdf": outfile.Refuse,

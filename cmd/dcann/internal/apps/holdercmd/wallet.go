@@ -48,7 +48,7 @@ If the command is interrupted, rerun it to continue with the same passport.`,
 		},
 	}
 	c.Flags().StringVar(&opts.file, "sheet", "", "write the sheet to this new `file`, and print only the identifier")
-	program.NewOrStdout.DeclareFlag(c.Flags(), "sheet")
+	program.NewOrStdout.MarkFlagAsOutput(c.Flags(), "sheet")
 	cli.AnnotateUnencryptedSecrets(c, cli.EncryptKeysAdvice)
 	s.Zone.AddTo(c.Flags())
 	return c
@@ -61,7 +61,7 @@ func runWalletInit(ctx context.Context, opts *walletInitOptions) error {
 }
 
 func showSheet(session *program.Session, s sheet.Sheet, file string) error {
-	text, err := s.Text("dcann wallet recover")
+	text, err := s.PrintableText("dcann wallet recover")
 	if err != nil {
 		return err
 	}

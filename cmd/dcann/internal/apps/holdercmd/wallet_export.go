@@ -136,7 +136,7 @@ func runWalletImport(opts *walletImportOptions) error {
 }
 
 func importWallet(s *program.Session, file string) (v walletExportView, err error) {
-	if err := walletexport.CheckEmpty(s.Wallet); err != nil { // fail before prompting for a passphrase
+	if err := walletexport.CheckDirEmpty(s.Wallet); err != nil { // fail before prompting for a passphrase
 		return v, err
 	}
 	content, encrypted, err := readExport(s, file)
@@ -146,7 +146,7 @@ func importWallet(s *program.Session, file string) (v walletExportView, err erro
 
 	v = walletExportView{File: file, Wallet: string(s.Wallet), Encrypted: encrypted}
 	if v.Encrypted {
-		if content, err = s.Keyring().Decrypt(file, content); err != nil {
+		if content, err = s.Keyring().DecryptWithPassphrase(file, content); err != nil {
 			return v, errtag.Usage(fmt.Errorf("%s: %w", file, err))
 		}
 	}

@@ -43,7 +43,7 @@ func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet, error) {
 	next := &holder.PendingRecoverySheet{File: file}
 	next.Save = func(paper sheet.Sheet) error {
-		text, err := paper.Text("dcann wallet recover",
+		text, err := paper.PrintableText("dcann wallet recover",
 			fmt.Sprintf("Created on %s, to replace an earlier sheet. Keep that one too.", s.Now().Format(time.DateOnly)),
 			"This sheet works only if your wallet has confirmed the replacement.")
 		if err != nil {

@@ -85,7 +85,7 @@ An unreachable vault does not stop the recovery. The exit code is 0, a warning n
 	f.BoolVar(&opts.claim.KeepKeys, "keep-keys", false, "keep the keys of your other devices, because none was lost or stolen")
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelp+", instead of a sheet")
 	f.StringVar(&opts.newSheet, "new-sheet", "", "replace the recovery sheet, and write the new one to this `file`")
-	program.ResumableFile.DeclareFlag(f, "new-sheet")
+	program.ResumableFile.MarkFlagAsOutput(f, "new-sheet")
 	f.BoolVar(&opts.lostSheet, "lost-sheet", false, "with --new-sheet: sign with this device, because the old sheet is lost")
 	f.BoolVar(&opts.abandon, "abandon", false, "with --new-sheet: give up a newer sheet that a restore of the registry has lost")
 	opts.AddFlags(s, c)
@@ -108,7 +108,7 @@ func runWalletRecover(ctx context.Context, opts *walletRecoverOptions) (err erro
 		if err := readRecovery(ctx, opts.session, &opts.claim, opts.arg, opts.keyFile); err != nil {
 			return program.ClassifyConfigError(err)
 		}
-		opts.claim.Choose = func(changes []holder.UndoableChange) (holder.UndoChoice, error) {
+		opts.claim.Choose = func(changes []holder.UndoableChange) (holder.ChangesToUndo, error) {
 			return chooseUndo(ctx, opts, changes)
 		}
 		run = recoverWallet
@@ -146,7 +146,7 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOpti
 
 	var text []byte
 	if arg == "" || arg == "-" {
-		if s.Interactive() {
+		if s.IsInteractive() {
 			s.Say("type the identifier and the 24 words of your recovery sheet, then Enter and Ctrl-D")
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
@@ -169,10 +169,10 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOpti
 
 // chooseUndo implements holder.RecoverOptions.Choose. It lists the passport's recent changes, and picks the first change to undo.
 // The choice comes from --undo, or else from a prompt.
-func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.UndoableChange) (holder.UndoChoice, error) {
+func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.UndoableChange) (holder.ChangesToUndo, error) {
 	s := opts.session
 	undo := opts.undo
-	asks := undo == "" && opts.prompt.Interactive()
+	asks := undo == "" && opts.prompt.IsInteractive()
 	for _, c := range changes {
 		s.Say("%s: somebody %s (operation %s)", c.Time.UTC().Format(time.RFC3339), c.Words, c.Op)
 		for _, effect := range c.Effects {
@@ -184,20 +184,20 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 				s.Say("--keep-keys would keep the thief's device, so all other devices will be removed. Add yours again afterwards")
 			}
 			if err != nil || !byHolder {
-				return holder.UndoChoice{From: c.Op, Theft: true}, err
+				return holder.ChangesToUndo{From: c.Op, Theft: true}, err
 			}
 		}
 	}
 
 	switch {
 	case asks || undo == "none":
-		return holder.UndoChoice{}, nil
+		return holder.ChangesToUndo{}, nil
 	case undo == "":
-		return holder.UndoChoice{}, errUndoNeeded(opts, changes)
+		return holder.ChangesToUndo{}, errUndoNeeded(opts, changes)
 	case !slices.ContainsFunc(changes, func(c holder.UndoableChange) bool { return string(c.Op) == undo }):
-		return holder.UndoChoice{}, errtag.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
+		return holder.ChangesToUndo{}, errtag.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
-	return holder.UndoChoice{From: registry.OpID(undo)}, nil
+	return holder.ChangesToUndo{From: registry.OpID(undo)}, nil
 }
 
 // errUndoNeeded prints the command line for each possible --undo value, and returns an error that asks the user to pick one.
@@ -244,7 +244,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	}
 	warnOfMoves(s, moves)
 
-	if done.Grants, err = p.Recovery.ReviewGrants(ctx, opts.prompt.Interactive()); err != nil {
+	if done.Grants, err = p.Recovery.ReviewGrantsOfRemovedKeys(ctx, opts.prompt.IsInteractive()); err != nil {
 		s.Say("WARNING: not all your grants could be checked: %v. Check them with dcann grant list", err)
 		done.Incomplete = true
 		if !opts.claim.KeepKeys || done.Undone != "" {

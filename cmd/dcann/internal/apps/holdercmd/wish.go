@@ -113,7 +113,9 @@ func runWishRm(opts *wishRmOptions) error {
 		i := slices.IndexFunc(all, func(w offers.Wish) bool { return strings.EqualFold(w.Text, opts.text) })
 		if i < 0 {
 			i = slices.IndexFunc(all,
-				func(w offers.Wish) bool { return slices.Equal(offers.Keywords(w.Text), offers.Keywords(opts.text)) })
+				func(w offers.Wish) bool {
+					return slices.Equal(offers.ExtractKeywords(w.Text), offers.ExtractKeywords(opts.text))
+				})
 		}
 		if i < 0 {
 			return nil, registry.Errorf(registry.NotFound, "you have no wish %.100s: see dcann wish list",
@@ -139,7 +141,7 @@ func showWishes(s *program.Session, all []offers.Wish, today time.Time) error {
 		s.Say("you have no wishes")
 	}
 	return render.PrintTableOrJSON(s, all, "WISH\tUNTIL", func(w offers.Wish) []string {
-		if w.Expired(today) {
+		if w.IsExpired(today) {
 			w.Until += " (over)"
 		}
 		return []string{w.Text, cmp.Or(w.Until, "no end")}

@@ -63,8 +63,8 @@ func (d ConfigDir) Create(files map[string][]byte) error {
 	return nil
 }
 
-// Country returns the country of the organisation orgID, or the registry's country if orgID is empty.
-func (d ConfigDir) Country(ctx context.Context, orgID registry.ID) (registry.Country, error) {
+// CountryOfOrg returns the country of the organisation orgID, or the registry's country if orgID is empty.
+func (d ConfigDir) CountryOfOrg(ctx context.Context, orgID registry.ID) (registry.Country, error) {
 	if orgID != "" {
 		return orgID.Country(), nil
 	}
@@ -86,7 +86,7 @@ func (d ConfigDir) RegisterOrg(ctx context.Context, record *registry.Record, org
 	if u.Scheme == "http" {
 		record.Domain = u.Host
 	}
-	if err := names.Check(record.Name); err != nil {
+	if err := names.CheckNotDeceptive(record.Name); err != nil {
 		return "", errtag.Usagef("--name %q: %v", orgName, err)
 	}
 	if err := signing.AddKeys(d.Session, record, registry.UseSign, []string{d.Path(SigningKeyFile)}); err != nil {
@@ -112,8 +112,8 @@ func (d ConfigDir) FetchOrgRecord(ctx context.Context, id registry.ID, role regi
 	return r, err
 }
 
-// PrintKeyAdvice tells the user to move the rotation key and the backup key off the server, if they are still in the directory.
-func (d ConfigDir) PrintKeyAdvice(w io.Writer) {
+// PrintAdviceToMoveKeys tells the user to move the rotation key and the backup key off the server, if they are still in the directory.
+func (d ConfigDir) PrintAdviceToMoveKeys(w io.Writer) {
 	if _, err := os.Stat(d.Path(RotationKeyFile)); err == nil {
 		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationKeyFile))
 	}
@@ -130,9 +130,9 @@ func RenderConfigTemplate(templateText string, values any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// TrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a trust
-// file or a zone root, which TrustSettings adds to filesToWrite.
-func (d ConfigDir) TrustSettings(filesToWrite map[string][]byte) (_ map[string]any, err error) {
+// PrepareTrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a trust
+// file or a zone root, which PrepareTrustSettings adds to filesToWrite.
+func (d ConfigDir) PrepareTrustSettings(filesToWrite map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}
 	if a.CA != "" {
@@ -175,7 +175,7 @@ func CreateKeyIfMissing(keyFile string) error {
 // CreateBackupKeyIfRequired returns the public age key for an organisation's backups, and first creates the key if it is missing.
 // It returns "" if the country does not require encrypted backups. If orgID is empty, the registry's country applies.
 func (d ConfigDir) CreateBackupKeyIfRequired(ctx context.Context, orgID registry.ID) (publicKey string, _ error) {
-	country, err := d.Country(ctx, orgID)
+	country, err := d.CountryOfOrg(ctx, orgID)
 	if err != nil || !backups.NeedsEncryption(country) {
 		return "", err
 	}

@@ -40,8 +40,8 @@ func ToSettingsRoleWithKeyCheck(orgRole Role) settings.HTTPServerRole {
 	return &role{Role: orgRole, proved: true}
 }
 
-// Unwrap returns the Role that was passed to ToSettingsRole or ToSettingsRoleWithKeyCheck.
-func Unwrap(r settings.Reader) Role { return r.(*role).Role }
+// OrgRoleOf returns the Role that was passed to ToSettingsRole or ToSettingsRoleWithKeyCheck.
+func OrgRoleOf(r settings.Reader) Role { return r.(*role).Role }
 
 type role struct {
 	Role
@@ -80,7 +80,7 @@ func (r *role) Open(ctx context.Context, env *settings.ServerEnv) (*server.Parts
 		return parts, err
 	}
 	if r.proved {
-		open = orgserver.WithKeyVerification(open, r.Rate)
+		open = orgserver.OpenAfterKeyIsVerified(open, r.Rate)
 	}
 
 	org := &env.Org

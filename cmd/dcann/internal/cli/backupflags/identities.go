@@ -55,7 +55,7 @@ func readIdentities(s *program.Session, path string) ([]age.Identity, error) {
 
 	text, err := input.DecodeText(saved, "the file")
 	if backups.IsAgeEncrypted(saved) || backups.IsAgeEncrypted(text) {
-		text, err = s.Keyring().Decrypt(path, saved)
+		text, err = s.Keyring().DecryptWithPassphrase(path, saved)
 	}
 	if err != nil {
 		return nil, err

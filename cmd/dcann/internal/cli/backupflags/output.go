@@ -68,7 +68,7 @@ func (o *Output) AddTo(c *cobra.Command) {
 
 	f := c.Flags()
 	f.StringVar(&o.To, "to", "", "new file to write, or - for standard output")
-	program.BackupFile.DeclareFlag(f, "to")
+	program.BackupFile.MarkFlagAsOutput(f, "to")
 	cli.AnnotateUnencryptedSecrets(c, "give --recipient, or set backup-recipients")
 	f.StringVar(&o.Dir, "dir", "", "existing directory or s3://BUCKET/PREFIX to write to; overrides backup-dir")
 	f.StringVar(&o.defaultDir, "default-dir", "", "fallback `directory` if neither --dir nor backup-dir is set")
@@ -144,13 +144,13 @@ func (o *Output) SaveAndPrintPath(ctx context.Context, s *program.Session, sourc
 // readRecipients returns the age public keys from both the settings and the flags. The flags do not override the settings,
 // because the operator may want to restore with any of the keys.
 func (o *Output) readRecipients(where settings.BackupSettings) ([]age.Recipient, error) {
-	all, err := where.ParseRecipients()
+	all, err := where.ParsePublicKeys()
 	if err != nil {
 		return nil, err
 	}
 
 	for _, value := range o.recipients {
-		recipients, err := settings.ParseRecipients(value)
+		recipients, err := settings.ParseAgePublicKeys(value)
 		if err != nil {
 			return nil, fmt.Errorf("--recipient: %w", err)
 		}
@@ -163,11 +163,11 @@ func (o *Output) readRecipients(where settings.BackupSettings) ([]age.Recipient,
 			return nil, fmt.Errorf("--recipients-file: %w", err)
 		}
 
-		recipients, err := settings.ParseRecipients(string(text))
+		recipients, err := settings.ParseAgePublicKeys(string(text))
 		if err != nil {
 			return nil, fmt.Errorf("--recipients-file %s: %w", path, err)
 		}
 		all = append(all, recipients...)
 	}
-	return all, backups.CheckRecipients(all)
+	return all, backups.CheckAgeKeysCompatible(all)
 }

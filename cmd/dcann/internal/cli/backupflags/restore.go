@@ -60,14 +60,14 @@ func (r *Restore) AddTo(c *cobra.Command) {
 	f.String("until", "", "restore only data up to this `time`, such as 2026-07-01T14:30:00Z")
 	f.BoolVar(&r.PlanOnly, "plan", false, "only print the names of the files that would be restored")
 	f.StringVar(&r.TestRestore.Dir, "rehearse", "", "run a test restore in this scratch `directory`, which must be new or empty")
-	program.EditedFile.DeclareFlag(f, "rehearse")
+	program.EditedFile.MarkFlagAsOutput(f, "rehearse")
 	f.BoolVar(&r.TestRestore.Unattended, "unattended", false,
 		"with --rehearse: delete the copy, and fail if the recovery point is too old")
 	f.DurationVar(&r.TestRestore.MaxAge, "max-age", 0,
 		"with --unattended: maximum age of the recovery point (default 1h; 30h for a gate's or a connector's full backup)")
 	f.StringVar(&r.TestRestore.MetricsFile, "metrics-file", "",
 		"with --unattended: write the result to this `file`, for Prometheus's node exporter")
-	program.MetricsFile.DeclareFlag(f, "metrics-file")
+	program.MetricsFile.MarkFlagAsOutput(f, "metrics-file")
 }
 
 // Configure binds r to a session, and rejects conflicting flags.
@@ -97,7 +97,7 @@ func (r *Restore) Configure(s *program.Session) error {
 // because it may come from an unset shell variable and must not start a restore.
 func (r *Restore) LocateBackup(backupSettings settings.BackupSettings, args []string) error {
 	r.Input = r.identities.NewBackupInput(r.session, backupSettings)
-	r.Env = r.WithDefaultRetry(backups.LongRetry)
+	r.Env = r.WithDefaultRetryPeriod(backups.LongRetry)
 	r.BackupDir = backupSettings.Dir
 	r.Timeline = strings.ToLower(input.CleanToken(r.Timeline))
 
@@ -121,9 +121,9 @@ func (r *Restore) LocateBackup(backupSettings settings.BackupSettings, args []st
 	return err
 }
 
-// Finish closes the connections, and records the outcome of an unattended test restore. It returns restoreErr, with any advice
+// CloseAndRecordOutcome closes the connections, and records the outcome of an unattended test restore. It returns restoreErr, with any advice
 // added.
-func (r *Restore) Finish(ctx context.Context, serverName string, restoreErr error) error {
+func (r *Restore) CloseAndRecordOutcome(ctx context.Context, serverName string, restoreErr error) error {
 	if r.Input != nil {
 		r.Close()
 	}
@@ -152,10 +152,10 @@ func ParseTimeFlag(c program.Command, flagName string) (time.Time, error) {
 // printPlan prints the restore plan: as the command's result with --plan, and otherwise as progress messages.
 func (r *Restore) printPlan(plan backups.PlanDescription) error {
 	if r.PlanOnly {
-		return r.show(plan, plan.Lines()...)
+		return r.show(plan, plan.DescriptionLines()...)
 	}
 
-	for _, line := range plan.Lines() {
+	for _, line := range plan.DescriptionLines() {
 		r.Say("%s", line)
 	}
 	return nil

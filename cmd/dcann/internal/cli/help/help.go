@@ -1,7 +1,7 @@
 // Package help makes the command line easy to learn. It groups the commands by audience, gives each audience a page
 // of first steps, and shows only the global flags that a command reads.
 //
-// Start at AddToRootCommand. audiences.go has the groups and the pages.
+// Start at AddHelpCommands. audiences.go has the groups and the pages.
 package help
 
 import (
@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// AddToRootCommand adds the help topics, the help command, the usage format and the aliases to root. Call it once all commands are added.
-func AddToRootCommand(root *cobra.Command) {
+// AddHelpCommands adds the help topics, the help command, the usage format and the aliases to root. Call it once all commands are added.
+func AddHelpCommands(root *cobra.Command) {
 	for _, a := range audiences {
 		root.AddCommand(a.page())
 	}

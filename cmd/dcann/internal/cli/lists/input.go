@@ -36,11 +36,11 @@ func (l *Flags) AddColumnFlag(f *pflag.FlagSet) {
 	f.StringVar(&l.column, "column", "", "`name`, number or letter of the identifier column (default: detected)")
 }
 
-// AddTo adds --column and --out.
-func (l *Flags) AddTo(f *pflag.FlagSet) {
+// AddColumnAndOutFlags adds --column and --out.
+func (l *Flags) AddColumnAndOutFlags(f *pflag.FlagSet) {
 	l.AddColumnFlag(f)
 	f.StringVar(&l.Out, "out", "", "output `file` for a list's results; rerun within 6 hours to resume an interrupted run")
-	program.ResultsFile.DeclareFlag(f, "out")
+	program.ResultsFile.MarkFlagAsOutput(f, "out")
 }
 
 // CheckColumnFlags rejects --column and --strand-column if no argument is a list.
@@ -48,7 +48,7 @@ func (l *Flags) CheckColumnFlags(s *program.Session, args []string) error {
 	if slices.ContainsFunc(args, IsListArg) {
 		return nil
 	}
-	return s.RejectFlags("without a list file", "column", "strand-column")
+	return s.RejectFlagsIfSet("without a list file", "column", "strand-column")
 }
 
 // IsListArg reports whether arg names a list rather than an identifier. A name with a text or spreadsheet extension counts as a
@@ -136,7 +136,7 @@ func (l *Reader) begin() (err error) {
 
 	if l.Name == "-" {
 		l.Name = "standard input"
-		if l.session.Interactive() {
+		if l.session.IsInteractive() {
 			l.session.Say("type or paste the list, and end it with Ctrl-D")
 		}
 	} else {

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// ProofWithoutProviders returns the proof of the record alone. By contrast, r.Proof also covers providers in other countries, so
+// ProofOfRecordOnly returns the proof of the record alone. By contrast, r.Proof also covers providers in other countries, so
 // it can be dated before the record.
-func ProofWithoutProviders(r *resolver.Result) resolver.Proof {
+func ProofOfRecordOnly(r *resolver.Result) resolver.Proof {
 	if own, ok := r.Proofs[r.ID]; ok {
 		return own
 	}
@@ -24,7 +24,7 @@ func proofLines(r *resolver.Result) []string {
 	if r.Status == registry.Erased {
 		proved = "the erasure"
 	}
-	lines := describeProof(proved, ProofWithoutProviders(r))
+	lines := describeProof(proved, ProofOfRecordOnly(r))
 
 	var providers []registry.ID
 	strands := map[registry.ID][]string{}

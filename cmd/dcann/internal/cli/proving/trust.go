@@ -48,9 +48,9 @@ func LoadTrustFile(path string) (wallet.Trusted, error) {
 	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
 }
 
-// TrustForBundle returns the trust configuration to verify b against: --trust, or else the root zone, or else the wallet's trust
+// LoadTrustForBundle returns the trust configuration to verify b against: --trust, or else the root zone, or else the wallet's trust
 // file.
-func TrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
+func LoadTrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	if s.TrustFile == "" {
 		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, program.ErrNoZone) {
 			return t, err
@@ -63,7 +63,7 @@ func TrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (w
 	return t, err
 }
 
-// PrefetchTrust starts refreshing the root zone if TrustForBundle will need it. Call it before the command's first request.
+// PrefetchTrust starts refreshing the root zone if LoadTrustForBundle will need it. Call it before the command's first request.
 func PrefetchTrust(s *program.Session) {
 	if s.TrustFile == "" {
 		s.StartZoneRefresh()

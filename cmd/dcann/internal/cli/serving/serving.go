@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// MakeServerCommand turns c into the command that runs a server of the given kind, and adds its systemd-unit subcommand.
-func MakeServerCommand(kind settings.Kind, session *program.Session, c *cobra.Command) *cobra.Command {
+// ConfigureServerCommand turns c into the command that runs a server of the given kind, and adds its systemd-unit subcommand.
+func ConfigureServerCommand(kind settings.Kind, session *program.Session, c *cobra.Command) *cobra.Command {
 	s := kind.NewSettings(session)
 	c.Flags().AddFlagSet(s.Flags)
 	c.Long += s.SettingsHelp()
@@ -28,13 +28,13 @@ func MakeServerCommand(kind settings.Kind, session *program.Session, c *cobra.Co
 
 func noArguments(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return cli.RunGroupCommand(c, args)
+		return cli.ShowHelpOrRejectSubcommand(c, args)
 	}
 	return nil
 }
 
-// MakeAdminCommand turns c into a command that calls a running server's admin socket.
-func MakeAdminCommand(kind settings.Kind, session *program.Session, c *cobra.Command,
+// ConfigureAdminCommand turns c into a command that calls a running server's admin socket.
+func ConfigureAdminCommand(kind settings.Kind, session *program.Session, c *cobra.Command,
 	run func(context.Context, *settings.AdminClient, []string) error) *cobra.Command {
 	s := kind.AddFlagsToSubcommand(session, c, "config", "data", "admin")
 	c.RunE = func(c *cobra.Command, args []string) error {

@@ -115,7 +115,7 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 
 	if err == nil {
 		// Ignore errors, because only "dcann passport list" reads what is recorded here.
-		_ = walletdir.RecordSentOperation(s.Wallet, s.Registry, l)
+		_ = walletdir.RememberSentOperation(s.Wallet, s.Registry, l)
 	}
 	return l, result, err
 }
@@ -133,7 +133,7 @@ func (sub Submission) say(s *program.Session, format string, args []any) {
 			s.Say("WARNING: the registry accepted your change. Separately, %v", err)
 			return
 		case errors.Is(err, registry.Unverifiable):
-			s.SetProofFailure(err)
+			s.RecordProofFailure(err)
 		}
 	}
 	s.Say(format, args...)
@@ -160,7 +160,7 @@ func NewWallet(s *program.Session) *wallet.Wallet {
 	return &wallet.Wallet{
 		Dir: s.Wallet, ProofWait: s.ProofWait, Say: s.Say, Now: s.Now,
 		Trust: func(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
-			return proving.TrustForBundle(ctx, s, b)
+			return proving.LoadTrustForBundle(ctx, s, b)
 		},
 		Unkept: func(d registry.Disclosure, cause error) error { return onUnsavedStrand(s, d, cause) },
 	}

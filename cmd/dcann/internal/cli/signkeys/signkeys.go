@@ -47,8 +47,8 @@ func (c KeyChange) Apply(r *registry.Record, pastOperations []registry.Accepted,
 	return e.notes, err
 }
 
-// ReusedIDs returns the IDs in c.Add that named a different key in one of the past operations.
-func (c KeyChange) ReusedIDs(pastOperations []registry.Accepted) (ids []string) {
+// ReusedKeyIDs returns the IDs in c.Add that named a different key in one of the past operations.
+func (c KeyChange) ReusedKeyIDs(pastOperations []registry.Accepted) (ids []string) {
 	for _, k := range c.Add {
 		if wallet.TakenKeyIDs(pastOperations, k.Key)[k.ID] {
 			ids = append(ids, k.ID)

@@ -63,8 +63,8 @@ func (w *Selector) AddFlags(f *pflag.FlagSet) {
 	f.StringVar(&w.Digest, "strand", "", "digest of the strand, instead of --id")
 }
 
-// Check returns a usage error unless exactly one of the two flags is given.
-func (w *Selector) Check() error {
+// RequireIDOrDigest returns a usage error unless exactly one of the two flags is given.
+func (w *Selector) RequireIDOrDigest() error {
 	if (w.ID == "") == (w.Digest == "") {
 		return errtag.Usagef("name the strand either by --id or by its digest, --strand, not both")
 	}

@@ -93,7 +93,7 @@ With --accept K, the provider accepts the strands of the first K passports. Toge
 	c.Flags().IntVar(&f.batch, "batch", 500, "operations per request")
 	c.Flags().IntVar(&conns, "conns", 4, "number of connections")
 	c.Flags().StringVar(&ids, "ids", "", "file to write the identifiers to")
-	program.EditedFile.DeclareFlag(c.Flags(), "ids")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "ids")
 	c.Flags().IntVar(&accept, "accept", 0, "number of strands that the provider accepts, starting with the first passport")
 	p.add(c)
 	cli.RequireFlags(c, "count", "ids")

@@ -71,7 +71,7 @@ FILE defaults to DCANN_CONFIG, as in a container. DCANN_* variables apply only t
 }
 
 func checkFiles(a *program.Session, kinds []settings.Kind, files []string, show bool) error {
-	var all []settings.CheckResult
+	var all []settings.ConfigCheckResult
 	wrong := 0
 	for _, file := range files {
 		checked := settings.CheckConfigFile(a, kinds, file)

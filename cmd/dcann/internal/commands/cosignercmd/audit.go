@@ -22,7 +22,7 @@ var AuditorKind = settings.Kind{Name: "auditor", CommandName: "audit", DefaultAd
 	HasShortEnvName: settings.IsClientSetting, LogFormatFromOutput: true, StorePattern: logDirs, New: func() settings.HTTPServerRole { return new(auditorRole) }}
 
 func NewAuditCommand(s *program.Session) *cobra.Command {
-	return serving.MakeServerCommand(AuditorKind, s, &cobra.Command{
+	return serving.ConfigureServerCommand(AuditorKind, s, &cobra.Command{
 		Use:   "audit --data DIR [URL]",
 		Short: "audit a registry by replaying its log",
 		Long: `Audits the log at URL continuously, resuming where it last stopped. The log must be in the trust

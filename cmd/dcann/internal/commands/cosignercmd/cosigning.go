@@ -56,7 +56,7 @@ var logDirs = strings.Repeat("[0-9a-f]", 8) + "*"
 
 // loadZone loads the root zone settings. It returns program.ErrNoZone if there are none.
 func (p *cosigning) loadZone(s *settings.Settings) (err error) {
-	p.zone, err = settings.LoadZone(s.Session, &p.zoneFlags)
+	p.zone, err = settings.LoadZoneConfig(s.Session, &p.zoneFlags)
 	return err
 }
 

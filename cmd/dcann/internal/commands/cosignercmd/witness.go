@@ -41,7 +41,7 @@ func (r *witnessRole) Open(ctx context.Context, env *settings.ServerEnv) (*serve
 }
 
 func NewWitnessCommand(s *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(WitnessKind, s, &cobra.Command{
+	c := serving.ConfigureServerCommand(WitnessKind, s, &cobra.Command{
 		Use:   "witness --data DIR --key KEY --name NAME",
 		Short: "run a witness that cosigns append-only logs",
 		Long: `Runs a witness (C2SP tlog-witness) for the logs in the trust file (--trust), which need not be

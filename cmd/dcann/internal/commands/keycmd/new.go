@@ -43,7 +43,7 @@ never overwrites an existing file.`,
 	f := c.Flags()
 	f.StringVar(&opts.alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
 	f.StringVar(&opts.out, "out", "", "file to write the private key to")
-	program.NewFile.DeclareFlag(f, "out")
+	program.NewFile.MarkFlagAsOutput(f, "out")
 	f.StringVar(&opts.name, "name", "", "store the key under this name in your wallet directory, instead of --out")
 	f.BoolVar(&opts.seal, "seal", false, "encrypt the key with a passphrase, like dcann key seal")
 	cli.RestrictFlagValues(c, "alg", string(jws.Ed25519), string(jws.ES256))

@@ -69,7 +69,7 @@ func settingsToRead(a *program.Session, c *cobra.Command, args []string) (settin
 	}
 
 	config := c.Flags().Lookup("config")
-	if err := a.SetFromEnv(config); err != nil {
+	if err := a.SetFlagFromEnv(config); err != nil {
 		return settings.BackupSettings{}, err
 	}
 	return settings.ReadBackupSettings(a, config.Value.String())

@@ -69,7 +69,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 
 	p := a.NewProgress("verify")
 	h, err := archive.Verify(p.Reader(in, size))
-	p.End()
+	p.ClearLine()
 	if err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ func (o *nodeFlags) client(a *program.Session, c *cobra.Command) (*admin, error)
 		if flag == nil { // commands that need the configuration file have no --admin
 			continue
 		}
-		if err := a.SetFromEnv(flag); err != nil {
+		if err := a.SetFlagFromEnv(flag); err != nil {
 			return nil, err
 		}
 	}

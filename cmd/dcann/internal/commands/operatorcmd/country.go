@@ -73,7 +73,7 @@ zone. The command works offline.`,
 
 	f := c.Flags()
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty")
-	program.EditedFile.DeclareFlag(f, "dir")
+	program.EditedFile.MarkFlagAsOutput(f, "dir")
 	f.StringVar(&i.code, "country", "", "two-letter lower-case code")
 	f.StringVar(&i.domain, "domain", "", "parent domain of the servers' names; permanent")
 	f.StringVar(&i.operator, "operator", "", "name of the registry's operator")
@@ -136,7 +136,7 @@ func (i *countryInit) readFlags(s *program.Session) (registry.Country, error) {
 	if err != nil {
 		return "", errtag.Usagef("--country: %w", err)
 	}
-	if doubt := input.CountryWarning(code); doubt != "" {
+	if doubt := input.SuspiciousCountryWarning(code); doubt != "" {
 		s.Say("WARNING: %s", doubt)
 	}
 

@@ -113,7 +113,7 @@ const checkpointKeyHelp = "key `file` that all voters use to sign the log; may r
 
 func (i *clusterInit) flags(f *pflag.FlagSet) {
 	f.StringVar(&i.dir, "dir", "", "output directory; must be new or empty, except when adding a node")
-	program.EditedFile.DeclareFlag(f, "dir")
+	program.EditedFile.MarkFlagAsOutput(f, "dir")
 	f.StringVar(&i.country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xa")
 	f.StringArrayVar(&i.nodes, "node", nil, "a founding member, NAME=ADDRESS,HTTP; can be repeated")
 	f.StringArrayVar(&i.replicas, "replica", nil, "a read replica, NAME=ADDRESS,HTTP; can be repeated")

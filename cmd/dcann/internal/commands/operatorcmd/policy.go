@@ -141,7 +141,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 	f.StringVar(&country, "country", "", "two-letter lower-case code; for tests, a user-assigned code such as xz")
 	f.StringVar(&keyFile, "key", "", "accreditation key file to sign with")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
-	program.NewOrStdout.DeclareFlag(f, "out")
+	program.NewOrStdout.MarkFlagAsOutput(f, "out")
 	parts.add(f)
 
 	c.RunE = func(*cobra.Command, []string) error {
@@ -191,7 +191,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 	successor := f.Bool("successor", false,
 		"take over a registry that the root zone has assigned to you: --key replaces the current accreditation keys")
 	f.StringVar(&out, "out", "", "file to write the signed policy to")
-	program.NewOrStdout.DeclareFlag(f, "out")
+	program.NewOrStdout.MarkFlagAsOutput(f, "out")
 	parts.add(f)
 	named.add(f)
 	f.Lookup("accreditation").Usage = "the complete new list of accreditation keys: key files or Multikeys"

@@ -115,7 +115,7 @@ func listFlag(flag string, keys []jws.Multikey) []string {
 	if len(keys) == 0 {
 		return nil
 	}
-	return []string{flag, render.Join(keys, ",")}
+	return []string{flag, render.JoinStrings(keys, ",")}
 }
 
 // without returns the elements of a that are not in b.

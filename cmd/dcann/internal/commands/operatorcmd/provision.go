@@ -16,7 +16,7 @@ func provisionEnv(s *program.Session) provision.Dependencies {
 		ReadConfig:      nodeconfig.ReadConfigFromFileOnly,
 		ParseConfig:     nodeconfig.ParseConfig,
 		RawSettings:     settings.ReadRawValues,
-		ReferencedFiles: nodeconfig.InputFiles,
+		ReferencedFiles: nodeconfig.FilesReadByNode,
 		ReplaceSetting:  settings.ReplaceSetting,
 	}
 }

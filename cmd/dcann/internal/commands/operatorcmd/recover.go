@@ -68,7 +68,7 @@ do. Also copy their witnesses, zone and zone-root settings.`,
 	c.Flags().BoolVar(&o.ignoreBackups, "ignore-backups", false, "recover even if the backups have later writes, or cannot be listed")
 
 	c.RunE = func(c *cobra.Command, _ []string) error { return runRecover(c.Context(), a, o) }
-	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.SetFromEnv(c.Flags().Lookup("config")) }
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.SetFlagFromEnv(c.Flags().Lookup("config")) }
 	cli.RequireFlags(c, "config")
 	return c
 }

@@ -64,7 +64,7 @@ old-data-TIME.`,
 		}
 		return runReset(a, config)
 	}
-	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.SetFromEnv(c.Flags().Lookup("config")) }
+	c.PreRunE = func(c *cobra.Command, _ []string) error { return a.SetFlagFromEnv(c.Flags().Lookup("config")) }
 	cli.RequireFlags(c, "config")
 	return c
 }

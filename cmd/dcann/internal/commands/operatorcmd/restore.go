@@ -83,7 +83,7 @@ To add a node to a running cluster, you need no backup: joining copies all data.
 	f.BoolVar(&o.unverified, "unverified", false, "restore files that no trusted checkpoint proves; they may be forged")
 
 	c.RunE = func(c *cobra.Command, args []string) error {
-		return o.Finish(c.Context(), "registry", o.run(a, c, args))
+		return o.CloseAndRecordOutcome(c.Context(), "registry", o.run(a, c, args))
 	}
 	return c
 }
@@ -110,7 +110,7 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 		return config, err
 	}
 	f := c.Flags()
-	if err := a.SetFromEnv(f.Lookup("config")); err != nil {
+	if err := a.SetFlagFromEnv(f.Lookup("config")); err != nil {
 		return config, err
 	}
 
@@ -190,9 +190,9 @@ func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config
 	r := restore.Restore{RestoreSelector: &o.RestoreSelector, Country: config.Country, Changes: o.changes, NoChanges: o.noChanges, Trust: o.trust,
 		Progress: replaying.SetItemsDone}
 	r.Unpack = func(in *backups.Reader, prepare func(*fsm.RestoringState, archive.Header) error) (archive.Header, error) {
-		defer unpacking.End()
-		defer replaying.End()
-		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.SetBytes, Prepare: prepare})
+		defer unpacking.ClearLine()
+		defer replaying.ClearLine()
+		h, err := node.Restore(ctx, config, in, node.RestoreOptions{Progress: unpacking.SetBytesDone, Prepare: prepare})
 		return h, program.ClassifyConfigError(in.UnderlyingReadError(err))
 	}
 

@@ -102,7 +102,7 @@ func (r *restoredState) inspect(ctx context.Context, data string) (err error) {
 	if err != nil {
 		return err
 	}
-	store, err := state.Open(dir.Path(), state.Options{CacheBytes: 8 << 20}) // a small cache leaves memory for a node on this machine
+	store, err := state.Open(dir.ActiveStatePath(), state.Options{CacheBytes: 8 << 20}) // a small cache leaves memory for a node on this machine
 	if err != nil {
 		return err
 	}

@@ -53,7 +53,7 @@ func (x *examiner) open(s *program.Session) error {
 // list reads all organisations, and shows its progress on a terminal.
 func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
 	progress := x.session.NewProgress(organisationsRead)
-	defer progress.End()
+	defer progress.ClearLine()
 	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.SetItemsDone(count, 0) })
 }
 
@@ -65,7 +65,7 @@ func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) e
 	}
 	index := accreditation.NewLookAlikeIndex(all)
 	for _, e := range entries {
-		e.Alike = index.Find(e)
+		e.Alike = index.FindLookAlikes(e)
 	}
 	x.domains.CheckAndStoreResults(ctx, entries...)
 	return ctx.Err()
@@ -120,7 +120,7 @@ the export, or if the row has lost its "head" cell. The exit code is 1 if any is
 	opts.examiner.add(f)
 	opts.list.AddColumnFlag(f)
 	f.StringVar(&opts.unsigned, "unsigned", "", "write to this new `file` for dcann sign, without signing or sending")
-	program.NewFile.DeclareFlag(f, "unsigned")
+	program.NewFile.MarkFlagAsOutput(f, "unsigned")
 	return c
 }
 

@@ -137,7 +137,7 @@ const organisationsRead = "organisations read"
 // fetchPages fetches and concatenates the pages that q selects, showing progress on a terminal.
 func fetchPages(ctx context.Context, s *program.Session, c *client.Client, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
 	progress := s.NewProgress(organisationsRead)
-	defer progress.End()
+	defer progress.ClearLine()
 
 	found := wire.OrganisationPage{Organisations: []wire.Record{}}
 	for page, err := range c.OrganisationPages(ctx, q) {

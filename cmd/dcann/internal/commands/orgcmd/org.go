@@ -17,7 +17,7 @@ import (
 )
 
 func NewOrgCommand(s *program.Session) *cobra.Command {
-	deactivate := recordcmd.MakeDeactivateOrEraseCommand(s, &cobra.Command{
+	deactivate := recordcmd.ConfigureDeactivateOrEraseCommand(s, &cobra.Command{
 		Use: "deactivate --key FILE DID", Short: "deactivate an organisation",
 		Long: `Deactivates an organisation, so that it no longer resolves. A stronger rotation key can undo this
 for 72 hours, with dcann passport recover. After that, the deactivation is permanent.`,
@@ -59,7 +59,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	f := o.flags
 	if f.Changed("name") {
 		r.Name = names.Normalize(o.name)
-		if err := names.Check(r.Name); err != nil {
+		if err := names.CheckNotDeceptive(r.Name); err != nil {
 			return errtag.Usagef("--name %q: %v", o.name, err)
 		}
 	}

@@ -65,7 +65,7 @@ func runSignedBy(ctx context.Context, s *program.Session, keyName string) error 
 		progress.SetItemsDone(int(e.Position), 0)
 		return search.add(e)
 	})
-	progress.End()
+	progress.ClearLine()
 	if err != nil {
 		return err
 	}

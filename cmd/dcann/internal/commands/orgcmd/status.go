@@ -128,7 +128,7 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 
 // read validates --reason, and loads the --accreditation-key file if one was given.
 func (o *statusOptions) read() (key keyring.Signer, _ error) {
-	if err := names.CheckText(o.reason); err != nil {
+	if err := names.CheckVisibleText(o.reason); err != nil {
 		return key, errtag.Usagef("--reason %q: %v", o.reason, err)
 	}
 	if len(o.reason) > registry.MaxReason {

@@ -88,7 +88,7 @@ func acceptanceCommand(s *program.Session, c *cobra.Command, accepted bool) *cob
 	f.StringVar(&opts.provider, "provider", "", "identifier of the provider (default: from the strand)")
 	opts.Selector.AddFlags(f)
 	f.Lookup("strand").Usage = "disclosure or digest of the strand, instead of --id"
-	opts.list.AddTo(f)
+	opts.list.AddColumnAndOutFlags(f)
 	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the strand column (default: detected)")
 	if accepted {
 		f.StringVar(&opts.path, "path", "", "the path that you assigned to the holder; any other path is rejected")
@@ -171,7 +171,7 @@ type acceptResult struct {
 
 // strandRef reads --id or --strand.
 func (o *acceptOptions) strandRef() (strandRef, error) {
-	if err := o.Check(); err != nil {
+	if err := o.RequireIDOrDigest(); err != nil {
 		return strandRef{}, err
 	}
 	if o.ID != "" {

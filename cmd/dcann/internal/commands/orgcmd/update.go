@@ -68,7 +68,7 @@ A gate does this automatically.`,
 	f.StringSliceVar(&opts.remove, "remove", nil, "IDs of keys to remove; a key that is not retired counts as stolen")
 	opts.add(f)
 	f.Lookup("endpoint").Usage += "; replaces all endpoints"
-	recordcmd.MakeChangeCommand(c, &opts.Change, recordcmd.ChangeCommandOptions{AllowUnsigned: true}, func(ctx context.Context) error {
+	recordcmd.ConfigureChangeCommand(c, &opts.Change, recordcmd.ChangeCommandOptions{AllowUnsigned: true}, func(ctx context.Context) error {
 		return runUpdate(ctx, opts)
 	})
 	return c
@@ -116,7 +116,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		if opts.flags.Changed("endpoint") {
 			warnIfFirstEndpointIsNoGate(s, r)
 		}
-		for _, keyID := range keyChange.ReusedIDs(history.Operations()) {
+		for _, keyID := range keyChange.ReusedKeyIDs(history.Operations()) {
 			s.Say(signkeys.ReusedIDWarning, keyID)
 		}
 		remedies = keyChange.AdviceForInvalidatedKeys(r)

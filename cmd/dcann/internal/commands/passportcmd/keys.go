@@ -53,7 +53,7 @@ everything that it signed.`,
 	c.Flags().StringSliceVar(&opts.remove, "remove", nil, "IDs of listed keys to remove")
 	c.Flags().StringSliceVar(&opts.retire, "retire", nil, "IDs of listed keys to retire")
 	form := recordcmd.ChangeCommandOptions{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true}
-	return recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
+	return recordcmd.ConfigureChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runUpdate(ctx, opts) })
 }
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
@@ -97,7 +97,7 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 	opts.choice.AddFlags(c.Flags())
 	opts.keys.addFlags(c.Flags())
 	form := recordcmd.ChangeCommandOptions{DIDFromWallet: true, KeyFromWallet: true, AllowUnsigned: true, KeyHelp: ", from the current rotation"}
-	recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
+	recordcmd.ConfigureChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRotate(ctx, opts) })
 	cli.RequireFlags(c, "rotation")
 	return c
 }
@@ -136,6 +136,6 @@ func sayWhatBecomesFinal(change *signing.Change, at signing.Context) {
 	for _, op := range able {
 		change.Session.Say("note: this command does not undo the change made at %s: %s. If you did not make that change, "+
 			"use dcann passport recover instead",
-			op.Time.Time().Format(time.RFC3339), signing.JoinEffects(at.Inventory.EffectsOf(op.Seq)))
+			op.Time.Time().Format(time.RFC3339), signing.FormatEffects(at.Inventory.EffectsOf(op.Seq)))
 	}
 }

@@ -25,7 +25,7 @@ anything. Without a terminal, such a change needs --yes.`,
 }
 
 func newDeactivateCommand(s *program.Session) *cobra.Command {
-	return recordcmd.MakeDeactivateOrEraseCommand(s, &cobra.Command{
+	return recordcmd.ConfigureDeactivateOrEraseCommand(s, &cobra.Command{
 		Use:   "deactivate --key FILE DID",
 		Short: "deactivate a passport; a stronger key can undo this for 72 hours",
 		Long: `Deactivates a passport, so that it resolves only as deactivated. A stronger rotation key can undo
@@ -39,7 +39,7 @@ there. If you have any, use dcann passport close instead, which exports and dele
 }
 
 func newEraseCommand(s *program.Session) *cobra.Command {
-	return recordcmd.MakeDeactivateOrEraseCommand(s, &cobra.Command{
+	return recordcmd.ConfigureDeactivateOrEraseCommand(s, &cobra.Command{
 		Use:   "erase --key FILE DID",
 		Short: "erase a deactivated passport from the registry permanently",
 		Long: `Permanently removes the operations and strands of a passport that was deactivated more than 72 hours

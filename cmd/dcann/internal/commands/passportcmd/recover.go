@@ -58,7 +58,7 @@ invalidates what they signed. --keep-keys keeps all others, as after your own mi
 	opts.choice.AddFlags(f)
 	opts.keys.addFlags(f)
 	form := recordcmd.ChangeCommandOptions{DIDFromWallet: true, AllowUnsigned: true, KeyHelp: "; must be stronger than the keys that signed the undone operations"}
-	return recordcmd.MakeChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
+	return recordcmd.ConfigureChangeCommand(c, &opts.change, form, func(ctx context.Context) error { return runRecover(ctx, opts) })
 }
 
 func runRecover(ctx context.Context, opts *recoverOptions) error {
@@ -116,7 +116,7 @@ func onlyUndoable(inv *walletdir.StrandInventory, able []registry.EffectiveOpera
 	var lines []string
 	for _, s := range able {
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
-			"      "+text.EscapeControls(signing.JoinEffects(inv.EffectsOf(s.Seq))))
+			"      "+text.EscapeControls(signing.FormatEffects(inv.EffectsOf(s.Seq))))
 	}
 	return "", errtag.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
 		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
@@ -128,7 +128,7 @@ func explainRecovery(session *program.Session, inv *walletdir.StrandInventory, d
 	at := slices.IndexFunc(stack, func(s registry.EffectiveOperation) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
 		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
-			signing.JoinEffects(inv.EffectsOfUndoneOperation(s.Seq)))
+			signing.FormatEffects(inv.EffectsOfUndoneOperation(s.Seq)))
 	}
 	if d.Record.Kind == registry.Passport {
 		session.Say("if you made all these changes and have only lost a key, " +

@@ -30,7 +30,7 @@ type showOptions struct {
 func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
 	c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyCommandKeyFlagHelp)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {
-		if opts.record, err = recordcmd.DIDArgument(opts.session, args); err != nil {
+		if opts.record, err = recordcmd.DIDFromArgsOrWallet(opts.session, args); err != nil {
 			return err
 		}
 		return run(c.Context(), opts)

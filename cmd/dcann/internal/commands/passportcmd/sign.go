@@ -86,7 +86,7 @@ The operator's approval then gets the same time.`,
 	f := c.Flags()
 	f.StringVar(&opts.keyFile, "key", "", signing.KeyFlagHelp+"; for decisions, an accreditation key")
 	f.StringVar(&opts.out, "out", "", "new `file` for the signed output (default: standard output)")
-	program.NewOrStdout.DeclareFlag(f, "out")
+	program.NewOrStdout.MarkFlagAsOutput(f, "out")
 	f.DurationVar(&opts.sendIn, "send-in", 0, "delay until the file will be submitted")
 	f.StringVar(&opts.sendAt, "send-at", "", "`time` at which the file will be submitted, such as 2030-01-31T12:00:00Z")
 	cli.RequireFlags(c, "key")

@@ -57,7 +57,7 @@ identifier. With --trust on the command line, the log must also prove that no op
 
 func runHistory(ctx context.Context, opts *historyOptions) error {
 	s := opts.session
-	record, err := DIDArgument(s, opts.args)
+	record, err := DIDFromArgsOrWallet(s, opts.args)
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	lines := make([]historyLine, len(entries))
 	for i, accepted := range history.Operations() {
 		op := accepted.Operation
-		lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.EffectsOf(op.Seq).Texts()}
+		lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.EffectsOf(op.Seq).Descriptions()}
 	}
 
 	return s.Show(lines, func(w io.Writer) {

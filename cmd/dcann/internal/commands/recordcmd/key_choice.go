@@ -79,8 +79,8 @@ func (c *KeysToKeepFlags) RejectCompromisedKeys(s *program.Session, r *registry.
 	var doubts, flags []string
 	if undoneSigners != nil {
 		others := slices.DeleteFunc(slices.Clone(r.Rotation), func(key jws.Multikey) bool { return slices.Contains(undoneSigners, key) })
-		doubts = append(doubts, "the rotation keys that signed the undone changes, "+render.Join(undoneSigners, ", "))
-		flags = append(flags, "--rotation", render.Join(others, ","))
+		doubts = append(doubts, "the rotation keys that signed the undone changes, "+render.JoinStrings(undoneSigners, ", "))
+		flags = append(flags, "--rotation", render.JoinStrings(others, ","))
 	}
 	if ids, described := remainingKeys(suspectKeys, r); ids != nil {
 		doubts = append(doubts, "the listed keys "+described)

@@ -48,7 +48,7 @@ The exit code is 1 while resolvers would still reject the record, or a replaced 
 		c.Long += "\nIf a completed move to another country was lost, repeat it with dcann passport move." +
 			"\nAfter dcann wallet recover, the repair adds no key, and keeps the sheet that you recovered with."
 	}
-	return MakeChangeCommand(c, &change, ChangeCommandOptions{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
+	return ConfigureChangeCommand(c, &change, ChangeCommandOptions{DIDFromWallet: own, KeyFromWallet: own}, func(ctx context.Context) error { return runRepair(ctx, &change, choice) })
 }
 
 // maxRepairSteps is the maximum number of operations that a repair sends. A repair may first resend an unacknowledged operation
@@ -204,7 +204,7 @@ func sayLoss(ctx context.Context, s *program.Session, c *client.Client, t wallet
 	inv := signing.ListKnownStrands(ctx, s, c, t.Loss.Before, publicStrands(t.Kept.Proof)...)
 	for _, o := range t.Loss.Operations {
 		s.Say("lost in a restore of the registry: operation %d, made at %s: %s", o.Operation.Seq, wire.Time(o.Time),
-			signing.JoinEffects(inv.EffectsOf(o.Operation.Seq)))
+			signing.FormatEffects(inv.EffectsOf(o.Operation.Seq)))
 	}
 	for _, o := range t.News.Operations {
 		if op := o.Operation; !t.Loss.Before.InForce().Entitled(op.Signer) {

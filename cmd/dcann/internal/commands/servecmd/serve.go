@@ -58,7 +58,7 @@ dropped, and their number is logged.`,
 	s := NodeKind.NewSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		s.Role.(*nodeRole).nodesInFile = !nodeconfig.IsFlagSet(a, s.Flags.Lookup("node"))
+		s.Role.(*nodeRole).nodesInFile = !nodeconfig.IsSetByFlagOrEnv(a, s.Flags.Lookup("node"))
 		return s.Serve(c.Context(), args)
 	}
 	return c

@@ -44,7 +44,7 @@ func (r *resolveFlags) prover(s *program.Session, open func() (*proving.Verifyin
 		}
 	}
 	if r.unverified {
-		return nil, cmp.Or(s.RejectFlags("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrustFile)
+		return nil, cmp.Or(s.RejectFlagsIfSet("with --unverified", "trust", "zone", "zone-root", "hint"), cli.ErrNoTrustFile)
 	}
 
 	p, err := open()
@@ -115,7 +115,7 @@ more.`,
 	c.Flags().BoolVar(&opts.document, "document", false, "print the DID document with its metadata")
 	c.Flags().BoolVar(&opts.keepGoing, "keep-going", false,
 		"report \"unavailable\" for an unreachable country, and continue with the list")
-	opts.AddTo(c.Flags())
+	opts.AddColumnAndOutFlags(c.Flags())
 	opts.addTrust(s, c.Flags())
 	return c
 }

@@ -72,7 +72,7 @@ func recordLines(found lists.ItemResult) []string {
 	var proofs map[registry.ID]resolver.Proof
 	if verified != nil {
 		proofs = verified.Proofs
-		p := proving.ProofWithoutProviders(verified)
+		p := proving.ProofOfRecordOnly(verified)
 		first += ", proved as of " + p.AsOf.String()
 		if p.Quorum != "none" {
 			first += " with quorum " + p.Quorum

@@ -251,7 +251,7 @@ func checkAgreement(a, b verified) error {
 // readArgument returns arg itself if it is a grant, and otherwise the contents of the file that it names. Errors include the file
 // name.
 func readArgument(s *program.Session, arg string) ([]byte, error) {
-	if token := input.CleanToken(arg); strings.HasPrefix(token, "eyJ") && program.LastJWS(token) == token {
+	if token := input.CleanToken(arg); strings.HasPrefix(token, "eyJ") && program.FindLastJWS(token) == token {
 		return []byte(token), nil
 	}
 	return s.ReadBundleOrGrant(s.Command.Context(), arg)
@@ -269,7 +269,7 @@ func parseBundleOrGrant(text []byte) (*proof.Bundle, *grant.Grant, error) {
 		return nil, nil, notBundle
 	}
 
-	signed := program.LastJWS(string(text))
+	signed := program.FindLastJWS(string(text))
 	g, notGrant := grant.Parse(signed)
 	switch {
 	case notGrant == nil:

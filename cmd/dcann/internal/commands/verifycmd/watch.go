@@ -71,7 +71,7 @@ from this registry. If it is, discard everything and restart with --after start.
 	f.BoolVar(&opts.table, "table", false, "print JSON events that keep a table: every result, its changes, and whether it is fresh")
 	f.StringVar(&opts.state, "state", "",
 		"`file` that stores the last results (default: one per list, under watch/ in your wallet directory)")
-	program.EditedFile.DeclareFlag(f, "state")
+	program.EditedFile.MarkFlagAsOutput(f, "state")
 	f.DurationVar(&opts.every, "every", 0, "interval between rounds (default: pause as long as the last round took, and at least 5s)")
 	opts.AddColumnFlag(f)
 	opts.addTrust(s, f)
@@ -87,7 +87,7 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	forAnswers := []string{"table", "state", "every", "column", "unverified", "hint", "zone", "zone-root"}
 	switch {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsListArg) && !slices.ContainsFunc(forAnswers, opts.given):
-		if err := opts.session.RejectFlags("on the event stream, which is not verified (identifiers with --answers are)", "trust"); err != nil {
+		if err := opts.session.RejectFlagsIfSet("on the event stream, which is not verified (identifiers with --answers are)", "trust"); err != nil {
 			return err
 		}
 		return watchLog(ctx, opts)

@@ -81,7 +81,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	p, err := opts.prover(s, func() (*proving.VerifyingResolver, error) { return proving.NewForWatch(ctx, s) })
+	p, err := opts.prover(s, func() (*proving.VerifyingResolver, error) { return proving.NewReloadingResolver(ctx, s) })
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-func newEntryCommand(s *program.Session, read board.ReadNodeFunc) *cobra.Command {
+func newEntryCommand(s *program.Session, read board.ReadNodeConfigFunc) *cobra.Command {
 	var options entryOptions
 	c := &cobra.Command{
 		Use:   "entry --cluster DIR [--operator NAME --contact ADDRESS]",
@@ -100,7 +100,7 @@ func (o *entryOptions) parse() error {
 	return setWitnessedBy(entry, o.witnessedBy)
 }
 
-func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.ReadNodeFunc) error {
+func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.ReadNodeConfigFunc) error {
 	if err := o.parse(); err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (o *entryOptions) run(ctx context.Context, s *program.Session, read board.R
 		return err
 	}
 
-	cluster.CheckEndpoints(ctx, entry.Country)
+	cluster.ReportEndpointProblems(ctx, entry.Country)
 	return program.WriteJSON(s.Stdout, entry)
 }
 

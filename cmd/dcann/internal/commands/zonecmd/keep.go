@@ -35,7 +35,7 @@ type keeperRole struct {
 }
 
 func newKeepCommand(s *program.Session) *cobra.Command {
-	c := serving.MakeServerCommand(KeeperKind, s, &cobra.Command{
+	c := serving.ConfigureServerCommand(KeeperKind, s, &cobra.Command{
 		Use:   "keep --dir DIR --data DIR --key ONLINE-KEY",
 		Short: "re-sign the zone periodically, so that it does not expire",
 		Long: `Re-signs the zone's snapshot and timestamp at startup and every hour. The online key cannot change
@@ -105,7 +105,7 @@ func (k *keeperRole) Add(s *settings.Settings) {
 	settings.AddPassphraseFlag(f)
 	s.AddNetworkFlags()
 	f.StringVar(&k.dir, "dir", "", "the zone's directory")
-	program.EditedFile.DeclareFlag(f, "dir")
+	program.EditedFile.MarkFlagAsOutput(f, "dir")
 	f.StringVar(&k.keyName, "key", "", "the online key")
 	f.BoolVar(&k.once, "once", false, "sign once, and exit")
 	settings.AnnotateFlags(f, settings.IsPath, "dir", "key")

@@ -43,7 +43,7 @@ type changes struct {
 func (c *changes) add(f *pflag.FlagSet) {
 	c.flags = f
 	f.StringVar(&c.out, "out", "", "file for the proposal; it must not exist")
-	program.NewFile.DeclareFlag(f, "out")
+	program.NewFile.MarkFlagAsOutput(f, "out")
 	f.StringArrayVar(&c.members, "member", nil, "add a board member, or replace a member's key: `NAME=KEY`")
 	f.IntVar(&c.threshold, "threshold", 0, "number of members who must sign")
 	f.StringVar(&c.online, "online-key", "", "the key that dcann zone keep signs with")
@@ -150,9 +150,9 @@ func (c *changes) propose(base *federation.Zone) error {
 		p.Countries.Quorum.Auditors = board.RecommendedAuditorQuorum(len(p.Countries.Auditors))
 	}
 
-	if err := p.Check(base, c.Now()); err != nil {
+	if err := p.Validate(base, c.Now()); err != nil {
 		p.Countries.Test = true
-		if base == nil && p.Check(base, c.Now()) == nil {
+		if base == nil && p.Validate(base, c.Now()) == nil {
 			return errtag.Usagef("%w: to create a test network, add --test", err)
 		}
 		return errtag.Usagef("%w: see dcann zone propose --help", err)
@@ -234,8 +234,8 @@ func (c *changes) readEntry(path string) (entry board.CountryChangeRequest, _ er
 	}
 	if code, err := input.ParseCountry(string(entry.Code)); err == nil {
 		entry.Code = code
-		if input.CountryWarning(code) != "" {
-			c.Say("WARNING: %s: %s", path, input.CountryWarning(code))
+		if input.SuspiciousCountryWarning(code) != "" {
+			c.Say("WARNING: %s: %s", path, input.SuspiciousCountryWarning(code))
 		}
 	}
 	return entry, nil
@@ -248,7 +248,7 @@ func (c *changes) merge(path string, entry board.CountryChangeRequest, base *fed
 		return entry.Country, nil
 	}
 	if c.overwrite {
-		return entry.OverwritePublished(base.Find(entry.Code)), nil
+		return entry.ReplacePublishedEntry(base.Find(entry.Code)), nil
 	}
 
 	versions, err := board.ReadPublishedVersions(c.dir, base)

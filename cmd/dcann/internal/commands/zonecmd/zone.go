@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-func NewCommand(s *program.Session, readNode board.ReadNodeFunc) *cobra.Command {
+func NewCommand(s *program.Session, readNode board.ReadNodeConfigFunc) *cobra.Command {
 	return cli.NewGroupCommand("zone", "manage the root zone, the signed list of countries",
 		`The root zone lists the network's countries, their registries' addresses and their signing keys. It
 is a directory of static files (TUF). A board signs it, and no member can sign it alone.
@@ -48,7 +48,7 @@ should generate and keep their keys on an offline machine.`,
 	}
 
 	c.Flags().StringVar(&out, "out", "", "file for the private key; it must not exist")
-	program.NewFile.DeclareFlag(c.Flags(), "out")
+	program.NewFile.MarkFlagAsOutput(c.Flags(), "out")
 	cli.AnnotateUnencryptedSecrets(c, "use dcann key new --seal")
 	c.RunE = func(*cobra.Command, []string) error {
 		key, err := jws.GenerateKey(jws.Ed25519)
@@ -104,13 +104,13 @@ records the last version that you signed. Only a zone's first proposal needs nei
 		if p.Version != 1 || dir != "" {
 			base, err = pinnedZone(dir, root)
 		} else {
-			err = s.RejectFlags("on a zone's first proposal, which has no earlier root", "zone-root")
+			err = s.RejectFlagsIfSet("on a zone's first proposal, which has no earlier root", "zone-root")
 		}
 		if err != nil {
 			return err
 		}
 
-		if err := p.Check(base, s.Now()); err != nil {
+		if err := p.Validate(base, s.Now()); err != nil {
 			return err
 		}
 		if key != "" {
@@ -181,7 +181,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 	}
 
 	c.Flags().StringVar(&dir, "dir", "", "the zone's directory")
-	program.EditedFile.DeclareFlag(c.Flags(), "dir")
+	program.EditedFile.MarkFlagAsOutput(c.Flags(), "dir")
 	c.Flags().StringVar(&key, "key", "", "the online key")
 
 	c.RunE = func(_ *cobra.Command, args []string) error {
@@ -194,7 +194,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 			return err
 		}
 
-		if err := board.Publish(federation.Dir(dir), p, online, s.Now()); err != nil {
+		if err := board.PublishProposal(federation.Dir(dir), p, online, s.Now()); err != nil {
 			return program.ClassifyConfigError(err)
 		}
 		return s.ReportSuccess(map[string]int64{"version": p.Version},

@@ -40,8 +40,8 @@ func WriteTable[T any](w io.Writer, list []T, tabSeparatedHeadings string, toRow
 // FormatTime formats a time as RFC 3339 in UTC.
 func FormatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// Join is strings.Join for any type of string.
-func Join[T ~string](list []T, separator string) string {
+// JoinStrings is strings.Join for any type of string.
+func JoinStrings[T ~string](list []T, separator string) string {
 	texts := make([]string, len(list))
 	for i, item := range list {
 		texts[i] = string(item)

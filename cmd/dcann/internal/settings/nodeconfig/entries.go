@@ -42,7 +42,7 @@ func parseNetworkLimits(values []string) (limits []lookup.NetworkCreationLimit, 
 			value = "-1"
 		}
 
-		network, networkErr := settings.ParseNetwork(key)
+		network, networkErr := settings.ParseIPOrCIDR(key)
 		perHour, numberErr := strconv.Atoi(input.NormaliseInt(value))
 		if networkErr != nil || numberErr != nil {
 			return nil, errtag.Usagef("the setting 'creations-by-network' has %q: expected a network or an address, "+

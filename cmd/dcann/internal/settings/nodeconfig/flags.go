@@ -34,11 +34,11 @@ func (s *Settings) AddFlags(f *pflag.FlagSet) {
 	settings.AddPassphraseFlag(f)
 	s.Backups.AddFlags(f)
 	f.StringVar(&s.ReadyFile, "ready-file", "", "file with the node's addresses as JSON; exists while the node is serving")
-	program.ReadyFile.DeclareFlag(f, "ready-file")
+	program.ReadyFile.MarkFlagAsOutput(f, "ready-file")
 	settings.AnnotateFlags(f, settings.IsPath, "ready-file")
 
 	lists := map[string]*[]string{"node": &s.nodes, "creations-by-network": &s.networks, "withhold": &s.withhold}
-	for _, field := range settingtag.Fields(&s.Config) {
+	for _, field := range settingtag.TaggedFields(&s.Config) {
 		if texts := lists[field.Name]; texts != nil { // NodeConfig parses these lists
 			field.Value = reflect.ValueOf(texts).Elem()
 		}

@@ -22,26 +22,26 @@ func LoadConfig(session *program.Session, configFile string) (node.Config, error
 func LoadConfigAndBackupSettings(session *program.Session, configFile string) (node.Config, settings.BackupSettings, error) {
 	s, err := BuildSettings(func(flags *pflag.FlagSet) error {
 		_ = flags.Set("config", configFile) // cannot fail for a string flag
-		return settings.SetFromEnvAndFile(session, flags)
+		return settings.SetFlagsFromEnvAndFile(session, flags)
 	})
 	return s.Config, s.Backups, err
 }
 
 // ReadConfigFromFileOnly returns the configuration that a file alone describes, without flags or environment.
 func ReadConfigFromFileOnly(path string) (node.Config, error) {
-	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFromFile(flags, path) })
+	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFlagsFromFile(flags, path) })
 	return s.Config, err
 }
 
-// InputFiles returns the files that a node with this configuration file reads. configFile must be an absolute path.
-func InputFiles(configFile string) ([]string, error) {
+// FilesReadByNode returns the files that a node with this configuration file reads. configFile must be an absolute path.
+func FilesReadByNode(configFile string) ([]string, error) {
 	flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 	new(Settings).AddFlags(flags)
-	if err := settings.SetFromFile(flags, configFile); err != nil {
+	if err := settings.SetFlagsFromFile(flags, configFile); err != nil {
 		return nil, err
 	}
 
-	files := settings.InputPaths(flags)
+	files := settings.PathsReadByServer(flags)
 	for _, name := range []string{"backup-credentials", "backup-ca"} {
 		if file := flags.Lookup(name).Value.String(); file != "" {
 			files = append(files, file)
@@ -52,7 +52,7 @@ func InputFiles(configFile string) ([]string, error) {
 
 // ParseConfig is like ReadConfigFromFileOnly, but reads the contents from a reader. The file need not exist at path yet.
 func ParseConfig(text io.Reader, path string) (node.Config, error) {
-	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFromYAML(flags, text, path) })
+	s, err := BuildSettings(func(flags *pflag.FlagSet) error { return settings.SetFlagsFromYAML(flags, text, path) })
 	return s.Config, err
 }
 
@@ -69,8 +69,8 @@ func BuildSettings(setFlagValues func(*pflag.FlagSet) error) (Settings, error) {
 	return s, err
 }
 
-// IsFlagSet reports whether the command line or the environment sets a flag. Call it before settings.SetFromEnvAndFile.
-func IsFlagSet(session *program.Session, f *pflag.Flag) bool {
+// IsSetByFlagOrEnv reports whether the command line or the environment sets a flag. Call it before settings.SetFlagsFromEnvAndFile.
+func IsSetByFlagOrEnv(session *program.Session, f *pflag.Flag) bool {
 	for _, variable := range program.EnvNamesOf(f) {
 		if _, set := session.Env[variable]; set {
 			return true
@@ -90,7 +90,7 @@ func NewNodeListReader(configFile string) func() ([]peerrpc.Peer, error) {
 		var s Settings
 		flags := pflag.NewFlagSet("serve", pflag.ContinueOnError)
 		s.AddFlags(flags)
-		if err := settings.SetFromFile(flags, configFile); err != nil {
+		if err := settings.SetFlagsFromFile(flags, configFile); err != nil {
 			return nil, err
 		}
 		return ParsePeers(s.nodes)
