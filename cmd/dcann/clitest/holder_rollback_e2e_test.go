@@ -171,7 +171,7 @@ func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 
 // If a gate keeps no old versions, "vault undelete" would destroy the current file by overwriting it. The command therefore
 // requires the holder to delete that file first.
-func TestUndeleteNeverOverwritesIfGateHasNoTrash(t *testing.T) {
+func TestUndeleteKeepsCurrentFileWhenTrashIsDisabled(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useWebDAVUpstream(d.newVault)

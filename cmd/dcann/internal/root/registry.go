@@ -90,6 +90,6 @@ func newVaults() passportcmd.GrantRevoker { return new(noVaults) }
 
 func (v *noVaults) AddFlags(s *program.Session, _ *cobra.Command) { v.session = s }
 
-func (v *noVaults) RevokeStrand(context.Context, string, strands.Selector) {
+func (v *noVaults) RevokeStrandGrants(context.Context, string, strands.Selector) {
 	v.session.Say("WARNING: this build does not revoke the strand's grants at a gate, as dcann vault rm does")
 }
