@@ -42,8 +42,8 @@ func newAnswerCache(trust Trust, f *fetcher) *answerCache {
 		flights: flight.NewGroup[*answer](f.runner), fresh: flight.NewQueueingGroup[*answer](f.runner, Unreachable)}
 }
 
-// get returns one country's answer about a record. It uses the cached answer if that is younger than ttl. Otherwise it asks
-// the country's nodes. During an outage it falls back to a stale answer.
+// The method get returns one country's answer about a record. It uses a cached answer that is younger than ttl. If there is none,
+// it asks the country's nodes. During an outage it falls back to a stale answer.
 func (c *answerCache) get(ctx context.Context, country registry.Country, id registry.ID, q Query,
 	ttl time.Duration) (*answer, error) {
 	reg, err := c.trust.Registry(ctx, country)
@@ -171,8 +171,7 @@ func (c *answerCache) hasUnexpired(country registry.Country, id registry.ID) boo
 	return len(raw) > fingerprintSize && c.options.Now().Sub(fetchedOf(raw)) < ttl
 }
 
-// distrust evicts an answer that depends on something that a node claimed but did not prove. The next fetch starts at another
-// node.
+// The method distrust evicts an answer that depends on a node's unproved claim. The next fetch starts at another node.
 func (c *answerCache) distrust(country registry.Country, id registry.ID) {
 	_ = c.store.forCountry(country, nil).dropAnswer(id) // if this fails, the answer still expires
 	c.fetcher.useNextNode(c.fetcher.runner.Context(), c.trust, country)
@@ -197,8 +196,8 @@ func (c *answerCache) forget(id registry.ID, countries ...registry.Country) (err
 	return cacheError(Answers, keyOf(string(id)), err)
 }
 
-// answer returns the cached answer, and the country's current log. The answer is nil if none is cached. It is also nil if there
-// is evidence of a fork, either in the log that proved the answer or in the current log.
+// The method answer returns the cached answer, and the country's current log. The answer is nil if none is cached. It is also nil
+// if there is evidence of a fork, either in the log that proved the answer or in the current log.
 func (s countryStore) answer(id registry.ID, signers *proof.Trust) (a *answer, log rollback.CurrentLog) {
 	raw := s.rawAnswer(id)
 	if raw == nil {

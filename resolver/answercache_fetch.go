@@ -39,7 +39,7 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 	})
 
 	switch {
-	// The fetch is not started in this case, so waiting for it fails at once.
+	// If the context has ended, the fetch is not started, so waiting for it fails at once.
 	case ctx.Err() != nil:
 		return fetch, nil
 	case sharesFresh:
@@ -59,8 +59,8 @@ func (c *answerCache) fetchName(country registry.Country, id registry.ID, reg Re
 		q.Since)
 }
 
-// fetch calls the fetcher and caches the answer. If the fetched answer is invalid, fetch evicts the cached answer. During an
-// outage, the cached answer stays.
+// The method fetch calls the fetcher and caches the answer. If the fetched answer is invalid, the method evicts the cached
+// answer. During an outage, the cached answer stays.
 func (c *answerCache) fetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry, q Query,
 	began generation) (*answer, error) {
 	q.began = began
@@ -132,7 +132,8 @@ func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation
 	}
 }
 
-// bundle fetches a record's history with its proofs, which is not cached. An invalid bundle evicts the cached answer.
+// The method bundle fetches a record's history with its proofs. The result is not cached. An invalid bundle evicts the cached
+// answer.
 func (c *answerCache) bundle(ctx context.Context, country registry.Country, id registry.ID, version registry.OpID,
 	q Query) (pages []byte, err error) {
 	reg, err := c.trust.Registry(ctx, country)

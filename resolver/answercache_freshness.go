@@ -20,7 +20,8 @@ import (
 // created passport as absent, and that passport's holder is waiting.
 const absenceTTL = 2 * time.Second
 
-// unexpired returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated it.
+// The method unexpired returns the cached answer. It returns nil if the answer has expired, or if a later proof has invalidated
+// it.
 func (c *answerCache) unexpired(s countryStore, id registry.ID, reg Registry, ttl time.Duration, search bool) *answer {
 	a, log := s.answer(id, reg.Signers)
 	if a == nil {

@@ -72,7 +72,7 @@ func (f *fixture) resolveAll(r *Resolver, dids []string, inBatch bool, before fu
 }
 
 // editBatchLines serves the snapshot v, and passes the lines of each batch response through the function "edit". It increments
-// "alone" at each request for a single bundle.
+// the counter "alone" at each request for a single bundle.
 func editBatchLines(v rogue.Snapshot, alone *atomic.Int64, edit func(lines [][]byte) [][]byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, wire.SuffixBundle) {
@@ -175,8 +175,8 @@ func TestBadLineInBatchResponseAffectsOnlyItsLookup(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		edit func([][]byte) [][]byte // applied to the response for the group that begins with Alice
-		// alone is the expected number of requests for a single bundle. It excludes the requests for the first identifier and the
-		// provider.
+		// The field "alone" is the expected number of requests for a single bundle. It excludes the requests for the first
+		// identifier and the provider.
 		alone   int64
 		refused bool // whether Alice's lookup must fail
 	}{

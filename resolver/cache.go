@@ -24,7 +24,7 @@ type Cache interface {
 	// Get returns a value, or nil if there is none.
 	Get(Shelf, Key) ([]byte, error)
 
-	// Update atomically replaces a value with the result of the change function. A nil slice means no value. The function is
+	// Update atomically replaces a value with the result of the function "change". A nil slice means no value. That function is
 	// fast, and does not call the Cache.
 	Update(s Shelf, k Key, change func(old []byte) []byte) error
 }
@@ -53,17 +53,18 @@ const (
 	Unproved Shelf = "unproved" // for each log, the last two checkpoints that came without a valid consistency proof
 )
 
-// store wraps the Cache with this process's locks and version counters. All layers share one store.
+// The type store wraps the Cache with this process's locks and version counters. All layers share one store.
 type store struct {
 	cache     Cache
 	exclusive bool // see Options.ExclusiveCache
-	// absent is the negative cache. It is separate, so that a flood of unknown identifiers cannot evict real answers.
+	// The field "absent" is the negative cache. It is separate, so that a flood of unknown identifiers cannot evict real answers.
 	absent *Memory
-	// versions holds counters, indexed by the hash of a key. Each write increments the key's counter, so that readers can detect
-	// changes.
+	// The field "versions" holds counters, indexed by the hash of a key. Each write increments the key's counter, so that readers
+	// can detect changes.
 	versions [versionSlots]atomic.Uint32
 	writing  [1 << 12]sync.Mutex // striped record locks: see countryStore.lock
-	// swapping maps each country to a chan struct{}. compareAndSwap uses the channel as a lock whose wait can be cancelled.
+	// The field "swapping" maps each country to a chan struct{}. compareAndSwap uses the channel as a lock, so that a wait for
+	// the lock can be cancelled.
 	swapping    sync.Map
 	generations generations // detects a call of Forget during a fetch
 }

@@ -42,7 +42,7 @@ func TestOnlyOneConcurrentSwapSucceeds(t *testing.T) {
 		}
 		synctest.Wait()
 
-		// A seventh gives up at its deadline.
+		// A seventh swap gives up at its deadline.
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := s.compareAndSwap(ctx, Logs, keyOf("xa"), nil, 6); !errors.Is(err, Unreachable) {

@@ -31,8 +31,8 @@ func TestCacheUpdatesAreAtomic(t *testing.T) {
 	})
 }
 
-// The memory cache evicts answers by number, and the disk cache by age. Neither may evict entry counts, which detect a rollback
-// of the registry.
+// The memory cache evicts answers by number, and the disk cache by age. Neither may evict entry counts, because the resolver
+// needs the counts to detect a rollback of the registry.
 func TestCacheEvictionPreservesRollbackDetection(t *testing.T) {
 	t.Parallel()
 	memory := NewMemory(1)

@@ -150,7 +150,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 		return lostTrack
 	}
 
-	facts.To = end.Size // the table may already cover more leaves than end
+	facts.To = end.Size // the table may already cover more leaves than end.Size
 	if pos.Size > facts.To || facts.LastBarrier > facts.To {
 		return notYetKnown
 	}
@@ -168,7 +168,8 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	return lostTrack
 }
 
-// contradicts reports whether pos is known to be on another branch of the followed log, as after a rollback of the registry.
+// The method contradicts reports whether pos is known to be on another branch of the followed log, as after a rollback of the
+// registry.
 func (f *followed) contradicts(pos logPosition) bool {
 	if pos.Log != f.position.Log {
 		return false

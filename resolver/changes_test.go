@@ -22,7 +22,8 @@ import (
 // Package node/state also tests the change feed, by keeping a company's table in sync through random histories of real
 // registries.
 
-// changes calls Resolver.Changes with the HTTP route's timeout. It round-trips the returned cursor through its text form.
+// The method changes calls Resolver.Changes with the HTTP route's timeout. It round-trips the returned cursor through its text
+// form.
 func (d *distant) changes(after Cursor) (wire.Changes, Cursor) {
 	ctx, cancel := context.WithTimeout(d.Context(), wire.MaxWait)
 	defer cancel()

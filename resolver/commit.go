@@ -30,15 +30,15 @@ type pendingCount struct {
 	Count   []byte        `json:"count"`
 }
 
-// lock locks a record, and returns the mutex to unlock. Within this process, it makes the writes of the record's answer and
-// counts appear atomic.
+// The method lock locks a record, and returns the mutex to unlock. Within this process, the lock makes the writes of the record's
+// answer and counts appear atomic.
 func (s countryStore) lock(id registry.ID) *sync.Mutex {
 	mu := &s.of.writing[slotOf(s.answerKey(id))%uint32(len(s.of.writing))]
 	mu.Lock()
 	return mu
 }
 
-// count returns the highest proved count of a subject, including the counts that this lookup has not written yet.
+// The method count returns the highest proved count of a subject, including the counts that this lookup has not written yet.
 func (l *lookup) count(k merkle.Key) (rollback.HighWaterMark, error) {
 	c, err := l.storedCount(k)
 	if pending, ok := l.pending[k]; ok && err == nil {
@@ -68,7 +68,8 @@ func (l *lookup) storedCount(k merkle.Key) (rollback.HighWaterMark, error) {
 	return c, err
 }
 
-// commit caches an answer and then writes its counts. It skips the answer if a concurrent call has proved a newer one.
+// The method commit caches an answer and then writes the answer's counts. It skips the answer if a concurrent call has proved a
+// newer one.
 func (l *lookup) commit(a *answer, requested bool) error {
 	defer l.cache.lock(a.ID).Unlock()
 
@@ -121,8 +122,8 @@ func (l *lookup) writeCounts(subjects []merkle.Key) (err error) {
 	return err
 }
 
-// flushCounts writes all buffered counts, even after a failed request. It returns err if that is not nil, and otherwise any write
-// error.
+// flushCounts writes all buffered counts, even after a failed request. If err is not nil, flushCounts returns err. Otherwise it
+// returns any write error.
 func (l *lookup) flushCounts(err error) error {
 	subjects := slices.Collect(maps.Keys(l.pending))
 	writeErr := l.writeCounts(subjects)

@@ -259,7 +259,7 @@ func (s countryStore) checkEvidence(origin string, signers *proof.Trust) error {
 	return err
 }
 
-// evidence reads and verifies stored evidence. It returns nil for evidence against a key that is no longer trusted.
+// The method evidence reads and verifies stored evidence. It returns nil for evidence against a key that is no longer trusted.
 func (s countryStore) evidence(k Key, signers *proof.Trust) (misbehaviour *audit.MisbehaviourError, err error) {
 	text, err := s.read(Evidence, k, new(audit.Evidence))
 	if text != nil {

@@ -57,7 +57,7 @@ func (c *proofCache) add(cp wire.ConsistencyProof) {
 	c.consistencyProofs = append(c.consistencyProofs, cp)
 }
 
-// prefix returns the cached consistency proof from the given size to a tree head.
+// The method prefix returns the cached consistency proof from the given size to a tree head.
 func (c *proofCache) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -70,7 +70,7 @@ func (c *proofCache) prefix(of treeHead, size int64) (_ proof.Prefix, ok bool) {
 	return proof.Prefix{}, false
 }
 
-// extends reports whether a chain of cached proofs leads from the smaller tree head to the larger.
+// The method extends reports whether a chain of cached proofs leads from the smaller tree head to the larger.
 func (c *proofCache) extends(large, small treeHead) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,7 +21,7 @@ import (
 )
 
 // A checkpoint is the signed state of a registry's log. If a new checkpoint contradicts an earlier one, the resolver stores both
-// as evidence, and distrusts the log. The fixture's Fork method copies the registry, and Seal signs a checkpoint.
+// as evidence, and distrusts the log. The fixture's Fork method copies the registry, and SealAndSnapshot signs a checkpoint.
 func TestForkEvidenceIsStoredAndSurvivesRestart(t *testing.T) {
 	for name, c := range map[string]struct {
 		grow  int         // entries added to the forked branch; the honest branch gets 300

@@ -80,7 +80,8 @@ func (s countryStore) checkLog(k Key) error {
 	if _, err := s.read(Logs, k, &value); err != nil {
 		return err
 	}
-	// A value without an origin is a largestCheckpoint or a "removals". Only "removals" has a format version to check.
+	// A value without an origin has the type "largestCheckpoint" or "removals". Only the second type has a format version to
+	// check.
 	if value.Origin == "" {
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}
@@ -93,7 +94,8 @@ func (s countryStore) checkLog(k Key) error {
 	return err
 }
 
-// each calls the callback for every key in a namespace, and stops at the first error. It does not descend into subdirectories.
+// The method "each" calls the callback for every key in a namespace, and stops at the first error. It does not descend into
+// subdirectories.
 func (d Dir) each(s Shelf, do func(Key) error) error {
 	files, err := hostfs.ReadDir(filepath.Join(string(d), string(s)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -20,8 +20,8 @@ import (
 
 const roundTrip = 300 * time.Millisecond
 
-// distant is a fixture that runs on synctest's clock, with a latency of roundTrip to every server. Its resolver uses the same
-// options as a resolver server.
+// The type distant is a fixture that runs on synctest's clock, with a latency of roundTrip to every server. Its resolver uses the
+// same options as a resolver server.
 type distant struct {
 	*fixture
 	nodes []string
@@ -147,7 +147,7 @@ func (t trickle) Read(p []byte) (int, error) {
 	return t.ReadCloser.Read(p[:min(len(p), 100)])
 }
 
-// slowly serves h with a pause before each 100 bytes.
+// The function "slowly" serves h with a pause before each 100 bytes.
 func slowly(each time.Duration, h http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(headerPause, each.String())
@@ -165,7 +165,7 @@ type cost struct {
 	requests []string
 }
 
-// measure runs the steps concurrently, and returns their total cost.
+// The method measure runs the steps concurrently, and returns their total cost.
 func (d *distant) measure(steps ...func()) cost {
 	d.mu.Lock()
 	d.requests = nil
@@ -200,8 +200,8 @@ func (d *distant) wantCost(what string, got cost, roundTrips, requests int) {
 	}
 }
 
-// lookups creates n passports, and returns n steps. Each step resolves one of the passports. The caller must publish the log
-// before it runs the steps.
+// The method lookups creates n passports, and returns n steps. Each step resolves one of the passports. The caller must publish
+// the log before it runs the steps.
 func (d *distant) lookups(n int) (steps []func()) {
 	for range n {
 		key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}

@@ -33,7 +33,7 @@ const (
 
 func (k Kind) Error() string { return string(k) }
 
-// outage reports whether a failure is an availability problem, during which the last proved answer may still be used.
+// The method outage reports whether a failure is an availability problem, during which the last proved answer may still be used.
 func (k Kind) outage() bool { return k == Unreachable || k == Stale }
 
 // Error is the type of the errors of Resolve.
@@ -82,7 +82,7 @@ func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 // As lets errors.As reach the error's cause, for use within this module. It matches no other target.
 func (e *Error) As(target any) bool { return cause.ImplementErrorsAs(e.cause, target) }
 
-// refusals maps each Kind to the registry.Kind that a server reports for it.
+// The table refusals maps each Kind to the registry.Kind that a server reports for it.
 var refusals = map[Kind]registry.Kind{
 	Invalid: registry.Invalid, Untrusted: registry.Misdirected, Suspended: registry.Suspended, Unreachable: registry.Unavailable,
 	Absent: registry.NotFound, Gone: registry.Gone, Moved: registry.InTransit, Stale: registry.Stale,

@@ -16,7 +16,7 @@ import (
 
 // This file classifies the failures of a fetch for package transport, and chooses the one that the caller sees.
 
-// severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
+// The table severity ranks the failures after which the next node is tried. All other kinds have severity 0, and are fatal.
 var severity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
 const rateLimitCause = "the registry's rate limit refuses this resolver's requests (status 429)"

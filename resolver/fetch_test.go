@@ -343,7 +343,7 @@ func TestRetryWithShortDeadlineSkipsHangingNodes(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, _ *atomic.Int64) {
 		f.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+f.VerifierKey()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
 
-		// The first lookup times out at the two hanging nodes. The second goes on with the third node.
+		// The first lookup times out at the two hanging nodes. The second lookup continues with the third node.
 		for _, want := range []error{Unreachable, nil} {
 			ctx, cancel := context.WithTimeout(f.Context(), 3*time.Second)
 			defer cancel()

@@ -125,7 +125,7 @@ func (r *Resolver) Find(ctx context.Context, did string, q Query) (*Result, erro
 	return a.outcome()
 }
 
-// mismatch wraps an error caused by inconsistent answers from several countries.
+// The type mismatch wraps an error caused by inconsistent answers from several countries.
 type mismatch struct{ error }
 
 // followMoves follows a record's moves to its current country. It starts at the latest country in which the record was proved to
@@ -176,7 +176,7 @@ func (r *Resolver) followMoves(ctx context.Context, id registry.ID, q Query, ttl
 		"the registries say that it has moved more than %d times, which is over the limit", id, registry.MaxMoves)
 }
 
-// home returns the country in which a record was last proved to be, or else the country in its identifier.
+// The method home returns the country in which a record was last proved to be, or else the country in its identifier.
 func (r *Resolver) home(id registry.ID, stamp *Stamp) (registry.Country, error) {
 	key := keyOf(string(id))
 	known, err := r.store.forCountry("", stamp).Get(Homes, key)
@@ -197,8 +197,8 @@ func (r *Resolver) saveHome(id registry.ID, country registry.Country) error {
 	return cacheError(Homes, key, err)
 }
 
-// purged reports whether a source registry's answer lacks the history. Its To field is then an unproved claim by the
-// node.
+// The method purged reports whether a source registry's answer lacks the history. The answer's To field is then an unproved claim
+// by the node.
 func (a *answer) purged() bool { return a.Head == "" }
 
 // deadEndError returns the error for a dead end: a source registry has purged the passport, and points to a country that does not
@@ -268,8 +268,8 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 }
 
 // closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is a
-// timestamp: the time of the restore that began the timeline. The closing therefore belongs to the newest timeline that had begun
-// by the closing time. If the history was purged, or if a wrong clock has put the current timeline number in the future, the
+// timestamp: the time of the restore that began the timeline. The result is therefore the newest timeline that had begun when the
+// passport was closed. If the history was purged, or if a wrong clock has put the current timeline number in the future, the
 // result is the current timeline number.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)

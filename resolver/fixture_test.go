@@ -70,7 +70,7 @@ func (f *fixture) publish() rogue.Snapshot {
 	return v
 }
 
-// advance moves the clocks of the resolver and the registry forward.
+// The method advance moves the clocks of the resolver and the registry forward.
 func (f *fixture) advance(d time.Duration) { f.Skew = time.Duration(f.ahead.Add(int64(d))) }
 
 func (f *fixture) mustResolve(id registry.ID) *Result {

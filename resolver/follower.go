@@ -36,25 +36,26 @@ type follower struct {
 	erased  func(subject merkle.Key) // deletes a cached answer and history
 	// slot is an index in store.versions. Each new state increments the counter there, which invalidates stamps.
 	slot   uint32
-	cancel func() // stops the run goroutine
+	cancel func() // stops the polling goroutine
 
 	state  atomic.Pointer[followed]
 	wanted atomic.Int64 // the earliest leaf position requested for backfill; 0 if none
 
-	pollStep, backfillStep stepSize // used only by the run goroutine
+	pollStep, backfillStep stepSize // used only by the polling goroutine
 }
 
-// followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
+// The type followed is a snapshot of a follower's progress. It is immutable, except that its table grows.
 type followed struct {
 	table *follow.LastChangeTable // nil before the first poll
 	reg   Registry                // the trusted keys with which the table was verified
 	head  proof.Checkpoint        // the newest verified checkpoint
-	// end is the log up to the last leaf that was read. It is shorter than head while the follower catches up.
+	// The field "end" is the log up to the last leaf that was read. While the follower catches up, that log is shorter than
+	// head.Size.
 	end merkle.Log
 
 	proof    Proof       // describes the newest checkpoint whose leaves are all verified
 	position logPosition // the same checkpoint, as a cursor position
-	// polled is when the last complete poll started. Before the first poll, it is when the follower started.
+	// The field "polled" is when the last complete poll started. Before the first poll, it is when the follower started.
 	polled           time.Time
 	unverifiedLeaves bool // the log may have gained unverified leaves since the last complete poll
 }
@@ -66,20 +67,20 @@ func newFollower(f *fetcher, trust Trust, country registry.Country, erased func(
 	return w
 }
 
-// start polls in the background, until stop is called or the resolver is closed.
+// The method start begins polling in the background. Polling continues until w.stop is called or the resolver is closed.
 func (w *follower) start() {
 	ctx, cancel := context.WithCancel(w.fetcher.runner.Context())
 	w.cancel = cancel
 	w.fetcher.runner.Go(func(context.Context) { w.run(ctx) })
 }
 
-// stop ends polling, and invalidates the stamps of the answers whose TTL the follower has extended.
+// The method stop ends the polling, and invalidates the stamps of the answers whose TTL the follower has extended.
 func (w *follower) stop() {
 	w.cancel()
 	w.fetcher.store.versions[w.slot].Add(1)
 }
 
-// run polls until ctx ends.
+// The method run polls until ctx ends.
 func (w *follower) run(ctx context.Context) {
 	interval := pollEvery
 	if ttl := w.fetcher.options.Refresh; ttl > 0 { // poll often enough to extend a cached answer before it expires
@@ -124,7 +125,7 @@ func (w *follower) run(ctx context.Context) {
 	}
 }
 
-// poll reads the log up to its newest checkpoint, but at most pollStep leaves.
+// The method poll reads the log up to its newest checkpoint, but reads at most pollStep leaves.
 func (w *follower) poll(ctx context.Context) *Error {
 	reg, err := w.trust.Registry(ctx, w.country)
 	if err != nil {
@@ -191,7 +192,7 @@ func (w *follower) add(table *follow.LastChangeTable, leaves follow.VerifiedRang
 	}
 }
 
-// want requests a backfill of the leaves from this position onwards.
+// The method want requests a backfill of the leaves from this position onwards.
 func (w *follower) want(position int64) {
 	for {
 		wanted := w.wanted.Load()

@@ -36,7 +36,7 @@ func whileFollowing(t *testing.T, test func(*distant)) {
 	})
 }
 
-// skip advances the clocks without running the polls in between. It then publishes the log, and waits for one poll.
+// The method skip advances the clocks without running the polls in between. It then publishes the log, and waits for one poll.
 func (d *distant) skip(later time.Duration) rogue.Snapshot {
 	d.advance(later)
 	v := d.publish()

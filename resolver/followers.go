@@ -14,7 +14,7 @@ import (
 
 // This file keeps a follower running for each followed country.
 
-// followers holds a resolver's log followers, one per followed country. It is safe for concurrent use.
+// The type followers holds a resolver's log followers, one per followed country. It is safe for concurrent use.
 type followers struct {
 	running   atomic.Pointer[map[registry.Country]*follower] // copy-on-write
 	published atomic.Pointer[chan struct{}]                  // closed and replaced when a follower has a new state

@@ -29,8 +29,8 @@ func (r *Resolver) Forget(recordID registry.ID) error {
 	return cmp.Or(evictErr, err)
 }
 
-// generations counts the calls of Forget per identifier, so that a fetch can tell whether Forget was called during the fetch.
-// Identifiers are hashed to slots. A collision only causes an extra fetch.
+// The type generations counts the calls of Forget per identifier, so that a fetch can tell whether Forget was called during the
+// fetch. Identifiers are hashed to slots. A collision only causes an extra fetch.
 type generations struct {
 	seed  maphash.Seed
 	slots [1 << 12]generationSlot

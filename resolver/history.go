@@ -48,7 +48,7 @@ func (r *Resolver) mayBeErased(of *Result, window time.Duration) bool {
 	return r.options.Now().Sub(activeAt.Millis().Time()) >= window
 }
 
-// history proves a record, and returns its history. An invalid bundle evicts the cached answer.
+// The method history proves a record, and returns the record's history. An invalid bundle evicts the cached answer.
 func (c *answerCache) history(ctx context.Context, country registry.Country, id registry.ID,
 	reg Registry) (*proof.Subject, error) {
 	began := c.store.generations.generation(id)

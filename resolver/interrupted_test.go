@@ -27,7 +27,7 @@ func (j *recordingCache) Update(s Shelf, k Key, change func([]byte) []byte) erro
 	})
 }
 
-// after returns the cache as it was after the given number of writes.
+// The method "after" returns the cache as it was after the given number of writes.
 func (j *recordingCache) after(writes int) Cache {
 	c := NewMemory(100)
 	for _, write := range j.writes[:writes] {

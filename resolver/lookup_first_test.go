@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// witnessed restarts the resolver with one witness for each handler.
+// The method witnessed restarts the resolver with one witness for each handler.
 func (d *distant) witnessed(witnesses ...http.Handler) {
 	for i, h := range witnesses {
 		name := fmt.Sprint("witness", i)
@@ -29,8 +29,8 @@ func (d *distant) witnessed(witnesses ...http.Handler) {
 
 func witnessOf(v rogue.Snapshot) http.Handler { return respondWith(wire.TypeCheckpoint, v.Note) }
 
-// changing returns a handler that passes requests sent at the current virtual instant to the first handler, and all later
-// requests to the second.
+// The function changing returns a handler. That handler passes requests sent at the current virtual instant to the first
+// argument, and all later requests to the second.
 func changing(first, then http.Handler) http.Handler {
 	now := time.Now()
 	return routeIf(func(*http.Request) bool { return time.Now().Equal(now) }, first, then)

@@ -94,8 +94,8 @@ func (l *lookup) lostProvider(s proof.Strand) bool {
 	return l.lost[merkle.RecordKey(string(s.Strand.Provider))].count > 0
 }
 
-// unproved returns the providers whose histories must still be fetched, either to get the strands' endpoints or to determine what
-// a restore has lost.
+// The method unproved returns the providers whose histories must still be fetched, either to get the strands' endpoints or to
+// determine what a restore has lost.
 func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 	for _, s := range strandsOf(a) {
 		lost := l.lost[merkle.RecordKey(string(s.Strand.Provider))]

@@ -73,8 +73,8 @@ func lostError(id registry.ID, needs repair.NeededRepairs) error {
 
 func isLost(err error) bool { return err != nil && classify(err).Lost }
 
-// needs returns the changes to a record that must be signed again after a restore. The parameter "known" is the record's entry
-// count as stored before the restore.
+// The method needs returns the changes to a record that must be signed again after a restore. The parameter "known" is the
+// record's entry count as stored before the restore.
 func (s countryStore) needs(record *proof.Subject, known rollback.HighWaterMark) (all repair.NeededRepairs, _ error) {
 	marks, err := s.marks(record.Key, known)
 	if err != nil {
@@ -108,8 +108,8 @@ func (s countryStore) markAtHome(record *proof.Subject) (none repair.Mark, _ err
 	return abroad, nil
 }
 
-// marks returns the record's stored repair.Mark, if any. The parameter "known" is the stored entry count. If the count is newer
-// than the stored mark, the result also includes a mark derived from the count.
+// The method marks returns the record's stored repair.Mark, if any. The parameter "known" is the stored entry count. If the count
+// is newer than the stored mark, the result also includes a mark derived from the count.
 func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repair.Mark, error) {
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)

@@ -28,14 +28,14 @@ const (
 	keyBytes = 20
 )
 
-// first returns the first value, and the bucket without it.
+// The method "first" returns the bucket's first value, and the rest of the bucket.
 func (b bucket) first() (value []byte, rest bucket) {
 	n := binary.BigEndian.Uint32(b[keyBytes:])
 	b = b[keyBytes+4:]
 	return b[:n], b[n:]
 }
 
-// find returns a copy of the value of k, or nil, and the parts of the bucket around it.
+// The method find returns a copy of k's value, or nil. It also returns the parts of the bucket before and after k's entry.
 func (b bucket) find(k Key) (value []byte, before, after bucket) {
 	for at := b; len(at) > 0; at = after {
 		value, after = at.first()

@@ -46,7 +46,7 @@ type prefetcher struct {
 	positions func() map[registry.ID]position
 	wanted    func(id registry.ID, fresh bool) bool // predicts whether the lookup of id will miss the cache, and so query id's country
 
-	life    context.Context // ends when the close method is called, which aborts the requests
+	life    context.Context // ends when prefetcher.close is called, which aborts the requests
 	end     context.CancelFunc
 	running sync.WaitGroup
 
@@ -86,11 +86,11 @@ type group struct {
 	arrived    time.Time
 	policyFrom uint64        // how many policy entries were already cached; the response omits them
 	head       *proof.Bundle // the part that all bundles have in common: checkpoint and policy
-	shared     *sharedChecks // lets the group's bundles share one verification of the head field
+	shared     *sharedChecks // lets the group's bundles share one verification of the field "head"
 	parts      map[registry.ID]prefetched
 }
 
-// prefetched is one record's part of a prefetch response. It is left for the lookup to parse, so that records are parsed in
+// The type prefetched is one record's part of a prefetch response. The lookup parses that part, so that records are parsed in
 // parallel.
 type prefetched struct {
 	*group
@@ -302,7 +302,7 @@ func (r *prefetcher) fill(q *queue, g *group, reg Registry, fresh bool) {
 	}
 }
 
-// request sends the request for a group, within the country's concurrency limit, and stores the response in g.
+// The method request fetches a group's bundles, within the country's concurrency limit, and stores the response in g.
 func (r *prefetcher) request(country registry.Country, g *group, reg Registry, ids []registry.ID) error {
 	remote := r.fetcher.remote(country, reg, g.node)
 	remote.compress = g.pace.Slow

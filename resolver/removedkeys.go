@@ -20,8 +20,8 @@ import (
 // the new policy, so the registry would accept the thief's statuses. The resolver therefore remembers the keys that a proved
 // policy has removed, and rejects any status that such a key signs after its removal.
 
-// removals lists the accreditation keys that have been removed from a country's policy, according to the longest proved policy
-// history. It is stored in Logs once at least one key has been removed.
+// The type removals lists the accreditation keys that have been removed from a country's policy, according to the longest proved
+// policy history. The list is stored in Logs once at least one key has been removed.
 type removals struct {
 	V        int                  `json:"v"`
 	Policies uint64               `json:"policies"` // the length of the longest proved policy history

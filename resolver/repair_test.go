@@ -78,14 +78,14 @@ func (d *repairFixture) removePhone(key jws.PrivateKey) {
 	d.update(key)
 }
 
-// Named values for the argument of expect.
+// Named values for the argument of the method "expect".
 const (
 	wantAccepted = false
 	wantRefused  = true
 )
 
-// expect publishes the log, and checks whether the resolver rejects the record. If the record is the provider's, Alice's strand
-// must be withheld exactly when the record is rejected.
+// The method expect publishes the log, and checks whether the resolver rejects the record. If the record is the provider's,
+// Alice's strand must be withheld exactly when the record is rejected.
 func (d *repairFixture) expect(refused bool) {
 	d.Helper()
 	d.advance(DefaultRefresh)

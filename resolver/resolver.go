@@ -103,7 +103,7 @@ type Resolver struct {
 	answers *answerCache
 	fetcher *fetcher
 
-	// The searches field is a rate limit. A search queries all countries for a passport whose own country has left the
+	// The field "searches" is a rate limit. A search queries all countries for a passport whose own country has left the
 	// federation.
 	searches budget
 }

@@ -154,7 +154,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 	t.Parallel()
 
-	// endless makes the node repeat a part of a body forever.
+	// The function endless makes the node repeat a part of a body forever.
 	endless := func(part string, pause time.Duration) func(*fixture) {
 		return func(f *fixture) {
 			f.node.SetHandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -166,7 +166,7 @@ func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 		}
 	}
 
-	// altered makes the node serve a changed bundle of Alice, with this media type.
+	// The function altered makes the node serve a changed bundle of Alice, with this media type.
 	altered := func(typ string, alter func(*fixture, *proof.Bundle)) func(*fixture) {
 		return func(f *fixture) {
 			b := f.SealAndSnapshot().RecordBundle(f.Alice, proof.Query{})
@@ -294,7 +294,7 @@ func TestLookupNeedsQuorumOfValidCosignatures(t *testing.T) {
 		return rogue.Must(c.Cosign(v.Note, v.Time.Add(later)))
 	}
 
-	// show serves the checkpoint with two of the three required cosignatures, plus the given signature lines.
+	// The function show serves the checkpoint with two of the three required cosignatures, plus the given signature lines.
 	show := func(lines string) {
 		shown := v
 		shown.Note += by(one, 0) + by(auditor, 0) + lines

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// restore restores the registry from a backup. That begins a new log, which is added to the trust file.
+// The method restore replaces the registry with one that is restored from a backup. That registry begins a new log, which is
+// added to the trust file.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Registry = f.RestoreFromBackup(backup)
 	f.trustFile += "log " + f.VerifierKey() + "\n"

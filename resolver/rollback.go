@@ -35,8 +35,8 @@ func (s countryStore) entries(k merkle.Key) (uint64, error) {
 	return c.Count, err
 }
 
-// subject returns what was proved earlier about the subject with key k, so that proof.Verify can reject a rollback. The
-// checkpoint argument comes from the proof that is being verified. Counts from before a restore are checked by collectCounts
+// The method subject returns what was proved earlier about the subject with key k, so that proof.Verify can reject a rollback.
+// The checkpoint argument comes from the proof that is being verified. Counts from before a restore are checked by collectCounts
 // instead.
 func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subject, error) {
 	held := l.history(k)
@@ -46,7 +46,7 @@ func (l *lookup) subject(k merkle.Key, checkpoint proof.Checkpoint) (*proof.Subj
 	}
 
 	if c.TimelineNumber != checkpoint.Epoch {
-		checkpoint.Origin = "" // tells Remembered that the count is from another log
+		checkpoint.Origin = "" // tells proof.Remembered that the count is from another log
 	}
 	return proof.Remembered(k, c.Opening, checkpoint.Origin, held), nil
 }
@@ -148,8 +148,8 @@ func (l *lookup) checkRestore(subject *proof.Subject, facts rollback.SubjectFact
 	return false, nil
 }
 
-// raise stores a subject's proved entry count. If the stored count is newer, it stays unchanged, and the error from the merge
-// function is returned.
+// The method raise stores a subject's proved entry count. If the stored count is newer, it stays unchanged, and the method
+// returns the error from the function "merge".
 func (s countryStore) raise(k merkle.Key, proved rollback.HighWaterMark) (refusal error) {
 	key := SubjectKey(s.country, k)
 	err := s.Update(Counts, key, func(old []byte) []byte {
@@ -164,7 +164,7 @@ func (s countryStore) raise(k merkle.Key, proved rollback.HighWaterMark) (refusa
 	return cmp.Or(cacheError(Counts, key, err), refusal)
 }
 
-// merge calls HighWaterMark.Merge, and converts its errors to this package's errors.
+// The function merge calls HighWaterMark.Merge, and converts its errors to this package's errors.
 func merge(known, proved rollback.HighWaterMark) (rollback.HighWaterMark, error) {
 	next, err := known.Merge(proved)
 	switch {

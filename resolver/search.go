@@ -31,9 +31,9 @@ const (
 	exempt      = false
 )
 
-// search returns the country in which a passport lives. For a passport in transit, it returns the country that the passport left
-// last. The search looks up the identifier's hash, first in the hinted country and the identifier's country, and then in all
-// others. It uses cached answers that are younger than ttl.
+// The method search returns the country in which a passport lives. For a passport in transit, it returns the country that the
+// passport left last. The search looks up the identifier's hash, first in the hinted country and the identifier's country, and
+// then in all others. It uses cached answers that are younger than ttl.
 //
 // The parameter "refusal" is the error that the caller got for exMember. That error is returned if exMember is only suspended and
 // has not left the federation. It is also returned if all other countries prove that they do not have the passport.
@@ -68,7 +68,7 @@ func (r *Resolver) search(ctx context.Context, id registry.ID, exMember registry
 	return "", refusal
 }
 
-// search is one search for one passport.
+// The type search holds the state of one search for one passport.
 type search struct {
 	*Resolver
 	id            registry.ID
@@ -82,7 +82,7 @@ type search struct {
 	failure error      // the error from a country that may have the passport
 }
 
-// found reports whether a country has proved that the passport lives there.
+// The method found reports whether a country has proved that the passport lives there.
 func (s *search) found() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,12 +109,12 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 			return nil
 		})
 	}
-	_ = work.Wait() // the ask method records failures in s.failure
+	_ = work.Wait() // s.ask records failures in s.failure
 }
 
-// ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move out of
-// s.exMember, and has at least s.provedEntries entries from the stay in s.exMember. An answer without a history is ignored,
-// because any country could falsely claim an erasure, or claim to have deleted the history after a move.
+// The method ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move
+// out of s.exMember, and has at least s.provedEntries entries from the stay in s.exMember. An answer without a history is
+// ignored, because any country could falsely claim an erasure, or claim to have deleted the history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {
 		s.mu.Lock()
@@ -153,8 +153,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	}
 }
 
-// supersedes reports whether this answer shows a later state of the passport than the other answer. If both have the same Seq, an
-// arrival supersedes a departure.
+// The method supersedes reports whether this answer shows a later state of the passport than the other answer. If both have the
+// same Seq, an answer that shows the passport's arrival supersedes one with the status Moved.
 func (a *answer) supersedes(other *answer) bool {
 	return a.Seq > other.Seq || a.Seq == other.Seq && a.Status != registry.Moved
 }

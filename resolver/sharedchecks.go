@@ -16,9 +16,10 @@ import (
 type sharedChecks struct {
 	*proof.Verifier
 	noFork memo[struct{}] // checks that there is no evidence of a fork
-	// restarted caches the comparison with earlier checkpoints. Its value names the log that a restore replaced, if any.
+	// The field "restarted" caches the comparison with earlier checkpoints. Its value names the log that a restore replaced, if
+	// any.
 	restarted memo[string]
-	// removed caches the accreditation keys that were removed from the policy, but that a restore has brought back.
+	// The field "removed" caches the accreditation keys that were removed from the policy, but that a restore has brought back.
 	removed memo[rollback.RemovedKeys]
 }
 
@@ -58,7 +59,7 @@ func (l *lookup) sharedChecksOf(b *proof.Bundle) *sharedChecks {
 	return l.proved.seal.checksOf(b, l.signers, l.store)
 }
 
-// memo caches the result of a successful check. The result becomes invalid when this process overwrites a Cache value that the
+// A memo caches the result of a successful check. The result becomes invalid when this process overwrites a Cache value that the
 // check read.
 type memo[T any] struct{ last atomic.Pointer[success[T]] }
 

@@ -31,7 +31,7 @@ const (
 
 const batchSize = 30
 
-// call records the outcome of one caller's lookup, including its retries.
+// The type call records the outcome of one caller's lookup, including its retries.
 type call struct {
 	began time.Time
 	took  time.Duration
@@ -44,15 +44,15 @@ func (c call) String() string {
 	return fmt.Sprintf("a call for %d passports at %s took %s, stale: %t, error: %v", c.size, c.began.Format("04:05.0"), c.took, c.stale, c.err)
 }
 
-// idle waits until cached results and connections have expired, if that is part of the workload.
+// The method idle waits until cached results and connections have expired, if that is part of the workload.
 func (r *run) idle() {
 	if r.workload == afterPause {
 		time.Sleep(70 * time.Second)
 	}
 }
 
-// load runs the workload's callers for the given duration, and waits for them. The second duration limits how long each caller
-// retries.
+// The method load runs the workload's callers for the given duration, and waits for them. The second duration limits how long
+// each caller retries.
 func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	const tick = 500 * time.Millisecond
 	if r.workload == afterPause {
@@ -225,15 +225,15 @@ func (r *run) find(ctx context.Context, ids []registry.ID) []row {
 	return rows
 }
 
-// late returns the calls that have failed, or have taken longer than limit.
+// The function late returns the calls that have failed, or have taken longer than the limit.
 func late(calls []call, limit time.Duration) []call {
 	return slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.err == nil && c.took <= limit })
 }
 
-// failed returns the calls that have no result.
+// The function failed returns the calls that have no result.
 func failed(calls []call) []call { return late(calls, forever) }
 
-// since returns the calls that have started at t or later.
+// The function "since" returns the calls that have started at t or later.
 func since(calls []call, t time.Time) []call {
 	return slices.DeleteFunc(slices.Clone(calls), func(c call) bool { return c.began.Before(t) })
 }

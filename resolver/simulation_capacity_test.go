@@ -39,7 +39,7 @@ func (n *network) setThroughput(perSecond int) {
 	n.capacity.busyUntil = map[string]time.Time{}
 }
 
-// pause stops some nodes for a while. Their queues keep filling.
+// The method pause stops some nodes for a while. Their queues keep filling.
 func (n *network) pause(lasts time.Duration, nodes ...string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -41,8 +41,8 @@ const forever = 24 * time.Hour
 // fault is one entry of a run's fault schedule.
 type fault struct {
 	kind faultKind
-	// servers is a prefix of server names. "xz" selects a country, "xz1" selects one of its nodes, and "" selects all servers,
-	// including the witness.
+	// The field "servers" is a prefix of server names. "xz" selects a country, "xz1" selects one of its nodes, and "" selects all
+	// servers, including the witness.
 	servers     string
 	from, until time.Time
 	share       float64 // fraction of requests affected; if it is 1, new connections are affected too

@@ -116,7 +116,8 @@ func (n *network) listen(name string) {
 	n.t.Cleanup(func() { server.Close() })
 }
 
-// balance picks one of a load balancer's nodes. If the given server is not a load balancer, balance returns it unchanged.
+// The method balance picks one of a load balancer's nodes. If the given server is not a load balancer, the method returns that
+// server.
 func (n *network) balance(server string) string {
 	if n.registries[server] == nil {
 		return server

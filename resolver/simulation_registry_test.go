@@ -91,8 +91,8 @@ func (b *busyRegistry) write() {
 	b.versions[id] = append(b.versions[id], version{b.state.HeadOperation(id).Name, v.Time})
 }
 
-// floor returns, for each identifier, the highest sequence number that a caller has seen. A later result below it would be a
-// rollback.
+// The method floor returns, for each identifier, the highest sequence number that a caller has seen. A later result with a lower
+// number would be a rollback.
 func (b *busyRegistry) floor(ids []registry.ID) (seqs []uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

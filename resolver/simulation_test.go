@@ -46,7 +46,7 @@ func between(random *rand.Rand, least, most time.Duration) time.Duration {
 	return least + time.Duration(random.Int64N(int64(most-least)+1)).Truncate(time.Millisecond)
 }
 
-// run is one execution of a scenario with one seed. A scenario may change the setup before it calls start.
+// A run is one execution of a scenario with one seed. A scenario may change the setup before it calls r.start.
 type run struct {
 	*testing.T
 	setup
@@ -57,7 +57,7 @@ type run struct {
 	customers []registry.ID
 	next      int // index of the next customer
 	resolver  *resolver.Resolver
-	url       string // of the HTTP server
+	url       string // the HTTP server's URL
 	client    *client.Client
 }
 
@@ -77,7 +77,7 @@ func newRun(t *testing.T, seed uint64) *run {
 	}}
 }
 
-// start starts the registries and a resolver with an empty cache.
+// The method start launches the registries and a resolver with an empty cache.
 func (r *run) start() {
 	p := initialPopulation()
 	r.customers = slices.Clone(p.local)
@@ -103,7 +103,7 @@ func (r *run) start() {
 	r.client = r.newClient(0)
 }
 
-// startWarm calls start, and then warms up the resolver with a first lookup in each country.
+// startWarm calls r.start, and then warms up the resolver with a first lookup in each country.
 func (r *run) startWarm() {
 	r.start()
 	r.lookUpWithRetries(r.take(2), time.Minute)
@@ -154,7 +154,7 @@ func (r *run) take(n int) (ids []registry.ID) {
 	return ids
 }
 
-// finish checks that all work ends by itself. synctest then fails the test if a goroutine outlives Close.
+// The method finish checks that all work ends by itself. Package synctest then fails the test if a goroutine outlives Close.
 func (r *run) finish() {
 	for end := time.Now().Add(2 * resolver.GenerousTimeout); r.resolver.LeakedResources() != nil; time.Sleep(time.Second) {
 		if time.Now().After(end) {

@@ -99,7 +99,7 @@ func (l *slowLink) carry(r *http.Request, text []byte, to io.Writer, begun chan<
 // does.
 const wholeResponses = 1 << 30
 
-// passports creates and publishes n passports, and returns their identifiers.
+// The method passports creates and publishes n passports, and returns their identifiers.
 func (d *distant) passports(n int) (dids []string) {
 	key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}
 	for i := range n {

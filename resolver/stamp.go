@@ -78,8 +78,8 @@ func (r *Resolver) Current(resultStamp *Stamp) bool {
 	return len(resultStamp.countries) > 0 // false for the zero Stamp
 }
 
-// unchanged reports whether none of the values in a stamp has been written since it was read. It detects only this process's
-// writes.
+// The method unchanged reports whether none of the values in a stamp has been written since it was read. It detects only this
+// process's writes.
 func (s *store) unchanged(stamp *Stamp) bool {
 	return !slices.ContainsFunc(stamp.read, func(x slotVersion) bool { return s.versions[x.slot].Load() != x.version })
 }

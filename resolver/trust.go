@@ -127,7 +127,7 @@ type demanding struct {
 	Trust
 	signers *proof.Trust
 	logs    []proof.Log
-	inZone  *sync.Map // country -> *proof.Trust: see signersIn
+	inZone  *sync.Map // maps each country to a *proof.Trust: see signersIn
 }
 
 func (d demanding) Registry(ctx context.Context, country registry.Country) (Registry, error) {

@@ -20,7 +20,7 @@ import (
 // Zone describes the root zone that a Registry came from.
 type Zone struct {
 	Version registry.ZoneVersion
-	Stale   bool // its timestamp has expired
+	Stale   bool // the zone's timestamp has expired
 	// Behind is called to trigger a refresh when the registry may be following a newer zone. It must not block.
 	Behind func()
 
@@ -64,7 +64,7 @@ func (l *lookup) verifySubject(ctx context.Context, k merkle.Key, b *proof.Bundl
 	return a, nil
 }
 
-// provePolicyAndZone verifies the registry's policy and its zone version. The version is zero if it follows no zone.
+// provePolicyAndZone verifies the registry's policy and its zone version. The version is zero if the registry follows no zone.
 func (l *lookup) provePolicyAndZone(ctx context.Context) (*proof.Answer, error) {
 	var zone *proof.Bundle
 	var zoneErr error

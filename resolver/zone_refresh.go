@@ -53,7 +53,7 @@ func (l *lookup) signOfNewerZone(failure error) string {
 		return ""
 	}
 
-	c, _ := l.refused.Checkpoint() // cannot fail: verification has parsed it
+	c, _ := l.refused.Checkpoint() // cannot fail: verification has already parsed the checkpoint
 	signatures := signaturesOf(c)
 	known := 1 // the log's own signature
 	for _, w := range l.signers.Witnesses(c.Origin) {
@@ -118,7 +118,7 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 		return key
 	}
 
-	// A closing proves that the passport has left a country. Zone.Ever returns all keys that a country has ever had.
+	// Each proof.Closing shows that the passport has left a country. Zone.Ever returns all keys that a country has ever had.
 	for _, c := range b.Record.Closings {
 		if ever := zone.Ever((&proof.Bundle{Log: c.Log}).Country()); key == "" {
 			key = unknownKey(c.Log, cmp.Or(ever, new(proof.Trust)))

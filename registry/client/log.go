@@ -115,7 +115,7 @@ func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, i
 	return raw, nil
 }
 
-// tiles adapts a function to merkle.Tiles.
+// The type tiles adapts a function to merkle.Tiles.
 type tiles func(merkle.Tile) ([]byte, error)
 
 func (f tiles) Tile(t merkle.Tile) ([]byte, error) { return f(t) }

@@ -16,8 +16,8 @@ type writeTries struct {
 	maybeStored atomic.Int32 // attempts that may have stored the write
 }
 
-// begin counts a new attempt. The caller must make the request with the returned context, and then call the returned function
-// with the request's error.
+// The method begin counts a new attempt. The caller must make the request with the returned context, and then call the returned
+// function with the request's error.
 func (w *writeTries) begin(ctx context.Context) (_ context.Context, record func(error)) {
 	w.all.Add(1)
 	ctx, notSent := outbound.TraceRequestSent(ctx)

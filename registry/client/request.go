@@ -18,9 +18,9 @@ type call struct {
 	base     string // the node's base URL, set for each attempt
 	alive    func() // reports progress, and is set for each attempt (see stall.NodeRequestFunc)
 	method   string
-	path     string // with query
+	path     string // includes the query string
 	body     []byte
-	typ      string // media type of body
+	typ      string // media type of the request body
 	accept   string
 	form     form
 	limit    int64        // maximum response size, in bytes; 0 for a stream
@@ -39,7 +39,7 @@ func post(path, typ string, body []byte) call {
 	return call{method: http.MethodPost, path: path, typ: typ, body: body, accept: wire.TypeJSON, writes: new(writeTries)}
 }
 
-// expecting sets the expected form and the maximum size of the response.
+// The method expecting sets the expected form and the maximum size of the response.
 func (r call) expecting(f form, limit int64) call {
 	r.form = f
 	r.limit = limit
@@ -96,8 +96,9 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 	return nil, c.responseError(r, res, body)
 }
 
-// ping polls a node's liveness endpoint, and calls alive after each success. This keeps a slow write from being hedged. Hedging
-// would not help: all nodes forward writes to the same leader, so a second request would only add to the leader's load.
+// The method ping polls a node's liveness endpoint, and calls alive() after each success. This keeps a slow write from being
+// hedged. Hedging would not help: all nodes forward writes to the same leader, so a second request would only add to the leader's
+// load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
 	return stall.StartPeriodicTask(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})
@@ -145,7 +146,7 @@ type answer struct {
 	body []byte // nil for a stream, whose Body is still open
 }
 
-// once sends the request to one node, and reads the whole response.
+// The method once sends the request to one node, and reads the whole response.
 func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
@@ -170,7 +171,7 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	return answer{res, body}, r.checkForm(res, body)
 }
 
-// progress is a Reader that calls alive after each read.
+// progress is a Reader that calls alive() after each read.
 type progress struct {
 	io.Reader
 	alive func()
@@ -190,7 +191,7 @@ func (c *Client) fetch(ctx context.Context, r call) (a answer, err error) {
 	return a, err
 }
 
-// do calls fetch, and decodes the response into v.
+// The method do calls c.fetch, and decodes the response into v.
 func (c *Client) do(ctx context.Context, r call, v any) (*http.Response, error) {
 	a, err := c.fetch(ctx, r)
 	if err != nil {

@@ -86,7 +86,7 @@ type heldLine struct {
 // errHeldFull aborts a request when the buffered results exceed maxHeldBytes.
 var errHeldFull = errors.New("too many answers are held")
 
-// run delivers all results, or returns an error. It wraps an error from the callback in a "stopped" value.
+// The method run delivers all results, or returns an error. If the callback fails, its error is wrapped in the type "stopped".
 func (b *resolveBatch) run(ctx context.Context) error {
 	err := b.askUntilFinal(ctx)
 	if _, isStopped := err.(stopped); isStopped {

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file stops retries during a country's outage from using up Resolve's deadline, which the other identifiers need too.
+// This file limits the retries during a country's outage. Without a limit, they would use up the time that Resolve needs for the
+// other identifiers.
 
 // outageDeadlines holds the retry deadline of each country that is still down after a retry. A country keeps its first deadline
 // while it stays down. A country that recovers gets a new deadline at its next outage.
@@ -56,7 +57,7 @@ func (b *resolveBatch) beginOutageRetry() (last time.Time) {
 	return last
 }
 
-// endOutageRetries stops retrying each line whose outage deadline would pass during wait.
+// endOutageRetries stops retrying each line whose outage deadline would pass during the given wait.
 func (b *resolveBatch) endOutageRetries(wait time.Duration) {
 	for index, line := range b.held {
 		if line.isTooLate(wait) {

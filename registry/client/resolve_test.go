@@ -45,7 +45,7 @@ func (l *limiter) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// statuses resolves ids, and returns the identifier and the status of each result.
+// The function statuses resolves the given IDs, and returns the identifier and the status of each result.
 func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string, err error) {
 	err = c.Resolve(ctx, ids, func(l wire.ResolveLine) error {
 		got = append(got, fmt.Sprint(l.ID, " ", l.Status))
@@ -229,7 +229,7 @@ const (
 	unavailableLine = `{"id":%q,"status":503,"problem":{"status":503,"country":"xa","retryAfter":1}}`
 )
 
-// scriptedBatches returns a handler that responds to each identifier with the line that script returns at that time. If script
+// scriptedBatches returns a handler that responds to each identifier with a line from the function "script". If that function
 // returns "", the response stalls.
 func scriptedBatches(script func(id registry.ID, now time.Duration) string) http.HandlerFunc {
 	began := time.Now()

@@ -109,7 +109,7 @@ func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 		switch {
 		case err != errStop:
 			t.Errorf("stream from cursor 3: err = %v, want %v", err, errStop)
-		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // the given cursor, the same with a timeline, the rolled-back cursor
+		case !slices.Equal(asked, []string{"3", "7.3", "8.1"}): // the initial cursor, then with a timeline, then rolled back
 			t.Errorf("stream from cursor 3: asked = %v, want %v", asked, []string{"3", "7.3", "8.1"})
 		case lastShared != wire.CursorAt(8, 1):
 			t.Errorf("stream from cursor 3: last shared cursor = %v, want %v", lastShared, wire.CursorAt(8, 1))

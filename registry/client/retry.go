@@ -17,7 +17,7 @@ const (
 	lastPause  = 10 * time.Second
 )
 
-// retry calls the function "try" repeatedly. It stops after a success, after an error that is not retryable, or when
+// The method retry calls the function "try" repeatedly. It stops after a success, after an error that is not retryable, or when
 // Options.Retry has elapsed. If a node is unavailable, all other nodes are tried before the next backoff.
 func (c *Client) retry(ctx context.Context, try func(*failover) error) error {
 	policy := retry.Policy{For: c.options.Retry, First: firstPause, Max: lastPause, Jitter: true,

@@ -38,7 +38,7 @@ func TestClientTriesNextNodeAfterTwoSilentSeconds(t *testing.T) {
 
 	var began atomic.Pointer[time.Time]
 
-	// The electing handler is unavailable for the first 5 seconds, like a node during an election.
+	// This handler is unavailable for the first 5 seconds, like a node during an election.
 	electing := func(w http.ResponseWriter, r *http.Request) {
 		if time.Since(*began.Load()) < 5*s {
 			down(w, r)

@@ -51,7 +51,7 @@ func (c *Client) stream(ctx context.Context, nodes *failover, r call, f form, ea
 	return explainStall(ctx, r, err)
 }
 
-// openStream opens a stream that lasts until ctx ends. The second context, try, limits only the wait for the response headers.
+// openStream opens a stream that lasts until ctx ends. The context named "try" limits only the wait for the response headers.
 func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	timer := stallTimer(c.options.Timeout, giveUp)

@@ -51,7 +51,7 @@ func (w Witness) Latest(ctx context.Context, logOrigin string) (string, error) {
 	return body, err
 }
 
-// request sends one request to the witness. It returns an error for any status other than 200.
+// The method request calls the witness once. It returns an error for any status other than 200.
 func (w Witness) request(ctx context.Context, method, path string, content []byte) (status int, body string, err error) {
 	res, text, err := w.roundTrip(ctx, method, path, content)
 

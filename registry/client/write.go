@@ -132,7 +132,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 	return r.writes.explain(err)
 }
 
-// stopped wraps an error from the caller's callback, so that it is not mistaken for a registry error and retried.
+// The type stopped wraps an error from the caller's callback, so that the error is not mistaken for a registry error and retried.
 type stopped struct{ error }
 
 func (s stopped) Error() string { return fmt.Sprintf("stopped: %v", s.error) }

@@ -15,7 +15,7 @@ type Assertion struct {
 	Client registry.ID
 	Jti    string    // a gate accepts each jti only once per client
 	Issued time.Time // the earliest possible signing time, by the client's clock
-	Until  time.Time // ParseAssertion rejects the assertion from this time on
+	Until  time.Time // when ParseAssertion starts to reject the assertion
 	jwt    jwt
 }
 

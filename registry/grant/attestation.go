@@ -23,7 +23,7 @@ const (
 // The JWT type and the limits of an attestation.
 const (
 	TypAttestation     = "dc+sd-jwt" // SD-JWT VC
-	MaxAttestation     = 4 << 10     // bytes, with its disclosures
+	MaxAttestation     = 4 << 10     // in bytes, including the disclosures
 	MaxAttestationLife = registry.Days(90)
 
 	maxDigests = 16

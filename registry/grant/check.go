@@ -52,8 +52,8 @@ func (p *Party) Lists(key jws.Multikey, keyUse registry.Use) bool {
 	return ok && k.Retired == nil
 }
 
-// key finds a key by its public key, not by its ID. Matching by ID would be unsafe, because a thief can list another key under
-// the same ID.
+// The method key searches the party's record by public key, not by key ID. Matching by ID would be unsafe, because a thief can
+// list another key under the same ID.
 func (p *Party) key(key jws.Multikey, use registry.Use) (registry.Key, bool) {
 	if p.Record != nil {
 		for _, k := range p.Record.Keys {
@@ -95,7 +95,7 @@ type Accesses struct {
 	Recent []int64
 }
 
-// Reading reports whether a read at this time is part of an access that has already started.
+// Reading reports whether a read at the given time is part of an access that has already started.
 func (a Accesses) Reading(now time.Time) bool {
 	since := now.Unix() - a.Read
 	return since >= -skew && since < int64(AccessLength/time.Second)
@@ -145,8 +145,8 @@ func Check(grant *Content, facts *Facts) error {
 	return checkFrequency(grant, facts)
 }
 
-// CheckScope applies only the first few of Check's rules. These rules read only the facts Now, Deposit, Path and Action, so a
-// gate needs no registry lookup to reject a grant that has ended.
+// CheckScope applies only the first few of Check's rules. These rules read only the fields Now, Deposit, Path and Action of
+// Facts, so a gate needs no registry lookup to reject a grant that has ended.
 func CheckScope(grant *Content, facts *Facts) error {
 	linksOnly := facts.Path == "" && facts.Action == "" && grant.LinksAlone()
 	switch d := facts.Deposit; {

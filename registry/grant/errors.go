@@ -16,7 +16,7 @@ type Reason string
 // The reasons, in the order in which Check tests them. Only the first three are permanent.
 const (
 	Revoked  Reason = "revoked"
-	Replaced Reason = "replaced" // by Error.Successor at Error.Provider
+	Replaced Reason = "replaced" // Error.Successor and Error.Provider identify the new grant
 	Expired  Reason = "expired"
 	Paused   Reason = "paused" // the gate was restored from a backup, and the holder has not confirmed the grant
 
@@ -51,7 +51,7 @@ type Error struct {
 	Successor  Name          // the ID of the new grant, if the reason is Replaced
 	// Exp is the grant's expiry in seconds since 1970, if the reason is Expired. It is 0 if the expiry is unknown.
 	Exp   int64
-	Ended bool // the grant was revoked or replaced, and only the receipt for that is missing
+	Ended bool // the grant was revoked or replaced, but has no receipt for that event
 
 	// Cause holds the code that CauseCode returns. errors.Is ignores it.
 	Cause error
@@ -88,5 +88,5 @@ func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// date formats a time for messages.
+// The function date formats a time for messages.
 func date(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.RFC3339) }

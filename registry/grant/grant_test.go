@@ -321,7 +321,7 @@ func TestBrokenReceiptChainIsDetected(t *testing.T) {
 	}
 }
 
-// The key is retired at the time of the first receipt. The second is signed a minute later.
+// The key is retired at the time of the first receipt. The second receipt is signed a minute later.
 func TestReceiptIsRejectedIfSignedAfterKeyRetirement(t *testing.T) {
 	receipts := receiptChain(grant.EventGranted, grant.EventRead)
 	record := recordOf(vault, registry.UseSign)

@@ -24,7 +24,7 @@ type jwt struct {
 	signature []byte
 }
 
-// registered holds the registered claims of RFC 7519. Times may be fractional.
+// The type registered holds the registered claims of RFC 7519. Times may be fractional.
 type registered struct {
 	Iss registry.ID `json:"iss"`
 	Aud audience    `json:"aud"`

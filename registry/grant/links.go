@@ -49,7 +49,7 @@ func readLinkDetail(text jsontext.Value) (LinkAsk, error) {
 	return LinkAsk{kind, d.Claims, d.Optional, d.Assurance}, err
 }
 
-// empty reports whether a JSON field is present but holds an empty array.
+// The function empty reports whether a JSON field is present but holds an empty array.
 func empty[T any](s []T) bool { return s != nil && len(s) == 0 }
 
 func checkLinkAsks(links []LinkAsk) error {
@@ -104,7 +104,8 @@ func (c *Content) LinksAlone() bool { return len(c.Links) > 0 && len(c.Paths) ==
 // requested claims.
 func (a Ask) Classes() []string { return slices.Clone(a.needs().Class) }
 
-// needs returns the Permission that the company's accredited use must cover, including the classes of the requested claims.
+// The method needs returns the Permission that the company's accredited use must cover, including the classes of the requested
+// claims.
 func (a Ask) needs() Permission {
 	p := a.Permission
 	for _, l := range a.Links {

@@ -41,8 +41,8 @@ func bankParty() grant.Party {
 	}
 }
 
-// An attestation is a JWS followed by its disclosures. Each part ends in "~". Show keeps only the disclosures of the named
-// claims. Each case maps a malformed attestation to a substring of the expected error.
+// An attestation is a JWS followed by its disclosures. Each part ends in "~". Attestation.Show keeps only the disclosures of the
+// named claims. Each case maps a malformed attestation to a substring of the expected error.
 func TestParseAttestationRejectsMalformedInput(t *testing.T) {
 	a := must(bankClaims().Sign(bank))
 	other := must(bankClaims().Sign(bank))
@@ -190,8 +190,8 @@ func linkOnlyAsk() grant.Ask {
 	return a
 }
 
-// A request for identity links has the same terms after it is signed and parsed. It must be well-formed, and the company must be
-// accredited for its claims.
+// A request for identity links has the same terms after it is signed and parsed. The request must be well-formed, and the company
+// must be accredited for the requested claims.
 func TestRequestForIdentityLinksIsValidated(t *testing.T) {
 	r := must(linkOnlyAsk().Sign(shop, now, time.Minute))
 	accredited := shopParty()

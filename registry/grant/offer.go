@@ -21,7 +21,7 @@ const (
 	PathOffers = "/.well-known/dcann-offers" // a company serves its offers at this path on its accredited domain
 
 	MaxOfferLife = 30 * 24 * time.Hour
-	MaxTitle     = 100       // characters
+	MaxTitle     = 100       // in characters
 	MaxOffers    = 20        // offers per company
 	MaxOfferFile = 256 << 10 // maximum size of the file at PathOffers, in bytes
 )

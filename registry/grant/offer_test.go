@@ -80,7 +80,7 @@ func TestInvalidOffersAreReported(t *testing.T) {
 		"of another company": {must(exampleListing().Sign(vault, now, time.Hour)).Text(), registry.Forbidden},
 		"expired":            {must(exampleListing().Sign(shop, now.Add(-time.Hour), time.Hour)).Text(), grant.Expired},
 		"in the future":      {must(exampleListing().Sign(shop, now.Add(time.Hour), time.Hour)).Text(), registry.Invalid},
-		// This is one second more than MaxOfferLife.
+		// This offer's lifetime is one second longer than MaxOfferLife.
 		"valid too long":    {with(`"exp":1797592000`, `"exp":1797592001`), registry.Invalid},
 		"another class":     {with(purchases, health), grant.UseNotAccredited},
 		"beyond a bound":    {with(`"life":"P90D"`, `"life":"P91D"`), grant.UseNotAccredited},

@@ -87,7 +87,7 @@ func (p Permission) Covers(strandClasses []string) bool {
 	return len(strandClasses) > 0 && subset(strandClasses, p.Class)
 }
 
-// within reports whether one of the accredited uses allows p for a grant with the given lifetime, in seconds.
+// The method within reports whether one of the accredited uses allows p for a grant with the given lifetime, in seconds.
 func (p Permission) within(uses []registry.Purpose, life int64) bool {
 	return slices.ContainsFunc(uses, func(u registry.Purpose) bool {
 		return slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) && p.exceededBound(u.Max, life) == ""

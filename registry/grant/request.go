@@ -192,7 +192,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	return nil
 }
 
-// check runs the format checks that readDetails does not.
+// The method check runs the format checks that readDetails omits.
 func (a Ask) check() error {
 	if _, err := webURL(a.RedirectURI); err != nil {
 		return invalid("redirect_uri %.80q: %v", a.RedirectURI, err)

@@ -70,7 +70,7 @@ func TestGrantMustRespectRequestedDataFilters(t *testing.T) {
 	}
 }
 
-// Shapes add a fourth sentence to the description for the holder, for both a company's grant and an open grant.
+// Shapes add a fourth sentence to the description that the holder sees. This applies to both a company's grant and an open grant.
 func TestGrantDescriptionIncludesShapesAndStartMonth(t *testing.T) {
 	const want = "That covers only your purchase, name and email records, none from before January 2026, and none of your other files."
 	g := exampleGrant().Content

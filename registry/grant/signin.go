@@ -137,7 +137,7 @@ func (c *SignInContent) check() error {
 // Text returns the sign-in as it was signed.
 func (s *SignIn) Text() string { return s.message.Compact() }
 
-// Until returns the time from which Answers rejects the sign-in as expired.
+// Until returns the time from which SignInContent.Answers rejects the sign-in as expired.
 func (c *SignInContent) Until() time.Time { return time.Unix(c.Exp+skew, 0) }
 
 // Answers checks that the sign-in is for this request, and valid now. It does not check the signature or the grant. The

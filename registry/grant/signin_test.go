@@ -46,7 +46,8 @@ func signInVectors() signInVectorFile {
 	return v
 }
 
-// merged returns base as JSON, with changes applied. A null value in changes removes the member.
+// The function merged applies the given changes to base, and returns the result as JSON. A change with a null value removes the
+// member.
 func merged(base, changes members) []byte {
 	all := maps.Clone(base)
 	maps.Copy(all, changes)

@@ -38,7 +38,7 @@ func badSignature(format string, args ...any) *Error {
 // maxQuoted is how many bytes of the input an error quotes: enough for a DID with a key's id.
 const maxQuoted = 120
 
-// quoted returns s quoted, escaped and truncated, for use in an error message.
+// The function quoted escapes and truncates s, and puts it in quotes, for use in an error message.
 func quoted(s string) string {
 	if len(s) > maxQuoted {
 		return fmt.Sprintf("%q…", s[:maxQuoted])

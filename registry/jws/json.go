@@ -130,7 +130,7 @@ func pointerPrefix(p jsontext.Pointer) string {
 	return printable(string(p)) + ": "
 }
 
-// printable returns s unchanged if it needs no escaping, and quoted otherwise.
+// The function printable returns s unchanged if s needs no escaping. Otherwise it returns s in quotes.
 func printable(s string) string {
 	if q := strconv.Quote(s); q != `"`+s+`"` {
 		return q
@@ -201,7 +201,7 @@ func found(k jsontext.Kind) string {
 	return k.String()
 }
 
-// expected describes the JSON value that a Go type requires, for an error message.
+// The function expected returns a description of the JSON value that a Go type requires, for an error message.
 func expected(t reflect.Type) string {
 	if t == nil {
 		return "another value"

@@ -103,10 +103,10 @@ func NewPublicKey(key crypto.PublicKey) (PublicKey, error) {
 		k, err = newEd25519(key)
 		k.text = multikey(codecEd25519, key)
 	case *ecdsa.PublicKey:
-		if key == nil || key.Curve != elliptic.P256() || !hasCoordinates(key) { // Bytes panics without coordinates
+		if key == nil || key.Curve != elliptic.P256() || !hasCoordinates(key) { // key.Bytes panics without coordinates
 			return PublicKey{}, invalid("ECDSA key: expected one on P-256")
 		}
-		// Bytes returns an error for a point that is not on the curve.
+		// key.Bytes returns an error for a point that is not on the curve.
 		point, perr := key.Bytes()
 		if perr != nil {
 			return PublicKey{}, invalid("ECDSA key: %v", perr)

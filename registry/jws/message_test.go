@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// compact joins the parts of a message, without validating them.
+// The function compact joins the parts of a message, without validating them.
 func compact(header, payload string, sig []byte) string {
 	return EncodeBase64([]byte(header)) + "." + EncodeBase64([]byte(payload)) + "." + EncodeBase64(sig)
 }

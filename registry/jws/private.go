@@ -34,7 +34,7 @@ type PrivateKey struct {
 	// The secret is held in a function so that fmt cannot print it. For an unexported field, fmt ignores String methods and
 	// prints the contents. With a wrong verb, such as %s, fmt even follows pointers. For a function, it prints only the address.
 	secret func() secret
-	// external, if set, creates the signatures, and the secret field is unused.
+	// If the function "external" is set, it creates the signatures, and the field "secret" is unused.
 	external func(signingInput []byte) ([]byte, error)
 }
 

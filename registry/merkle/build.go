@@ -60,7 +60,7 @@ func (l *loader) advance() error {
 	return nil
 }
 
-// load consumes the buckets whose keys begin with p, and returns their subtree.
+// The method load consumes the buckets whose keys begin with p, and returns their subtree.
 func (l *loader) load(p prefix) (t tree, err error) {
 	switch {
 	case l.end || l.at.bits < p.bits || !p.covers(&l.at.key):

@@ -15,7 +15,7 @@
 //
 //	version 1 = 1 ‖ type 1 ‖ subject 32 ‖ seq 8 ‖ time 8 ‖ commitment 32
 //
-// [Type] lists the valid types. Seq counts from 0. Time is registry time in ms since 1970, below 2^63. The commitment is
+// [LeafType] lists the valid types. Seq counts from 0. Time is registry time in ms since 1970, below 2^63. The commitment is
 // SHA-256(salt 32 ‖ compact JWS) of the signed object. A seal is a leaf too:
 //
 //	version 1 = 1 ‖ type 1 = 255 ‖ map root 32 ‖ timeline number 8 ‖ time 8 ‖ zeros 32
@@ -118,7 +118,7 @@
 // A registry does this with each batch:
 //
 //	log, segments := log.Append(leaves...)                       // store the tile segments
-//	opening = row.At(size).Next(leaf)                            // for each leaf, in order
+//	opening = row.OpeningAt(size).AfterLeaf(leaf)                // for each leaf, in order
 //	row = row.WithOpening(newSize, opening, published, sealed)   // once for each subject: store the row
 //	m, err = m.Update(newSize, changes, rows, saveBucket)        // all in one database batch
 //

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// rows implements merkle.Rows for a single subject. A registry reads its database instead.
+// The type rows implements merkle.Rows for a single subject. A registry reads its database instead.
 type rows struct {
 	key merkle.Key
 	row merkle.Row

@@ -15,7 +15,8 @@ type badLeaf struct {
 
 // badLeaves returns encodings that ParseLeaf must reject.
 func badLeaves(leaf, seal Leaf) []badLeaf {
-	// change returns the leaf's bytes with one byte replaced. A leaf has 82 bytes: byte 0 is its version, and byte 1 its type.
+	// The function change returns the leaf's bytes with one byte replaced. A leaf has 82 bytes: byte 0 is its version, and byte 1
+	// its type.
 	change := func(l Leaf, at int, b byte) []byte {
 		l.b[at] = b
 		return l.Bytes()
@@ -96,7 +97,7 @@ func forgeProofs(proof []byte, k Key) []forgery {
 	return all
 }
 
-// malformed is a proof that hashes to its root, but comes from a tree that breaks the map's rules.
+// The type malformed is a proof that hashes to its root, but comes from a tree that breaks the map's rules.
 type malformed struct {
 	forgery
 	root Hash

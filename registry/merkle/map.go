@@ -101,7 +101,7 @@ type builder struct {
 	save SaveBucketFunc
 }
 
-// update applies changes to t, the subtree with the prefix p, and returns the new subtree.
+// The method update applies the changes to t, the subtree with the prefix p, and returns the new subtree.
 func (b *builder) update(t tree, p prefix, changes []SubjectChange) (tree, error) {
 	if len(changes) == 0 {
 		return t, nil
@@ -122,7 +122,7 @@ func (b *builder) update(t tree, p prefix, changes []SubjectChange) (tree, error
 	return join(p.bits, &below), nil
 }
 
-// bucket applies changes to one bucket, and splits the bucket if it has become too large.
+// The method bucket applies the changes to one bucket, and splits the bucket if it has become too large.
 func (b *builder) bucket(old tree, p prefix, changes []SubjectChange) (tree, error) {
 	if err := b.read(p, old.hash); err != nil { // b.read checks the hash, so that a damaged row stays out of the next root
 		return tree{}, err
@@ -206,8 +206,8 @@ func leafOf(k *Key, value *Hash) Hash {
 	return sha256.Sum256(b[:])
 }
 
-// inner returns the hash of an inner node that splits its keys at the given bit. If one child is empty, no such node exists, and
-// inner returns the other child's hash.
+// The function inner returns the hash of an inner node that splits its keys at the given bit. If one child is empty, no such node
+// exists, and the result is the other child's hash.
 func inner(bit int, left, right *Hash) Hash {
 	switch {
 	case *left == Hash{}:

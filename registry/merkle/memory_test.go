@@ -110,8 +110,8 @@ func (c *cursor) Next() (Key, Row, error) {
 	return r.key, r.row, nil
 }
 
-// write stores changes at the given log size, as a registry does for each batch. The "kept" arguments are the older sizes at
-// which the rows must stay readable.
+// The method write stores the changes at the given log size, as a registry does for each batch. The "kept" arguments are the
+// older sizes at which the rows must stay readable.
 func (m *memStore) write(size int64, changes []SubjectChange, kept ...int64) {
 	for _, c := range changes {
 		m.set(c.Key, m.row(c.Key).WithOpening(size, c.Opening, kept...))

@@ -5,9 +5,9 @@ import (
 	"encoding/binary"
 )
 
-// SubjectStatus is a subject's state after all its leaves. For a record, the low four bits are Active, Deactivated, Erased or Moved. For
-// an organisation's record, the high four bits are also one of the Org values. The status of any other subject is the Type of its
-// last leaf.
+// SubjectStatus is a subject's state after all its leaves. For a record, the low four bits are Active, Deactivated, Erased or
+// Moved. For an organisation's record, the high four bits are also one of the Org values. The status of any other subject is the
+// LeafType of its last leaf.
 type SubjectStatus uint8
 
 // A record's statuses, and the accreditation statuses that are combined with them for an organisation.
@@ -36,7 +36,7 @@ func (s SubjectStatus) Record() SubjectStatus { return s & recordBits }
 // subject that is not a record.
 func (s SubjectStatus) AccreditationPart() SubjectStatus { return s & orgBits }
 
-// after returns the status after a leaf of this type.
+// The method after returns the status that results from a leaf of this type.
 func (s SubjectStatus) after(t LeafType) SubjectStatus {
 	switch t {
 	case TypeCreate, TypeUpdate, TypeRecover, TypeTransfer, TypeArrived:

@@ -28,8 +28,8 @@ func (p *prefix) lastKey() Key {
 	return last
 }
 
-// name encodes the prefix as a bucket name: the prefix's bits, then a 1 bit, then zero padding to a whole byte. Within one map,
-// bucket names sort in key order.
+// The method name encodes the prefix as a bucket name: the prefix's bits, then a 1 bit, then zero padding to a whole byte. Within
+// one map, bucket names sort in key order.
 func (p *prefix) name() []byte {
 	var b [len(p.key) + 1]byte
 	copy(b[:], p.key[:])

@@ -21,11 +21,12 @@ type source struct {
 	size int64 // the log size at which the rows are read
 
 	next   []subject // subjects that were read but not yet consumed
-	buffer []subject // backing storage for next
+	buffer []subject // backing storage for the field "next"
 	scan   bool      // true while a full scan is in progress
 }
 
-// read fills s.next with the subjects of the bucket with the prefix p, and checks that they match the bucket's hash.
+// The method read fills s.next with the subjects of one bucket, whose prefix is p. It checks that the subjects match the bucket's
+// hash.
 func (s *source) read(p prefix, hash Hash) error {
 	s.next = s.buffer[:0]
 	k, row, err := s.rows.Seek(p.key)
@@ -42,7 +43,7 @@ func (s *source) read(p prefix, hash Hash) error {
 	return err
 }
 
-// change applies changes to the subjects that were just read.
+// The method change applies the given changes to the subjects that were just read.
 func (s *source) change(changes []SubjectChange) {
 	old := s.next
 	// The new list is built in the same slice as the old list, and starts at this index.

@@ -28,7 +28,7 @@ func PolicyKey(country string) Key { return sha256.Sum256([]byte("dcann-policy-v
 // ZoneKey returns the key of the root zone that a registry follows.
 func ZoneKey() Key { return sha256.Sum256([]byte("dcann-zone-v1")) }
 
-// bit returns bit i, 0 or 1. Bit 0 is the most significant one of the first byte.
+// The method bit returns the value of bit i: 0 or 1. Bit 0 is the most significant bit of the first byte.
 func (k *Key) bit(i int) int { return int(k[i/8]>>(7-i%8)) & 1 }
 
 // differ returns the index of the first bit in which a and b differ, or 256 if they are equal.

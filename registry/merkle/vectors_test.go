@@ -136,7 +136,7 @@ func exampleLeaves(tb testing.TB) []Leaf {
 	return leaves
 }
 
-// openings returns the opening of each subject after these leaves.
+// The function openings returns the opening of each subject after these leaves.
 func openings(leaves []Leaf) map[Key]Opening {
 	contents := map[Key]Opening{}
 	for _, l := range leaves {

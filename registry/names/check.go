@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// advice holds the error text for each kind of character that names must not contain. The text says what the character is, and
-// what to write instead.
+// The table advice holds the error text for each kind of character that names must not contain. The text says what the character
+// is, and what to write instead.
 var advice = [letter]string{
 	unassigned: "no character of Unicode 17: leave it out",
 	control:    "a control character: leave it out",
@@ -91,9 +91,9 @@ func wrong(i int, c rune, what string) error {
 // raYa is the Bengali sequence for the "ra" in "র‍্যাব". Without the joiner, the same letters render as the "rya" in "কার্য".
 var raYa = []rune("\u09b0\u200d\u09cd\u09af")
 
-// joins reports whether the joiner at i affects rendering (UAX 31, section 2.3). A zero-width joiner has an effect after a
-// virama, and in the sequence raYa. A zero-width non-joiner has an effect between a virama and a letter, and between two Arabic
-// letters that would join without it.
+// The function joins reports whether the joiner at index i affects rendering (UAX 31, section 2.3). A zero-width joiner has an
+// effect after a virama, and in the sequence raYa. A zero-width non-joiner has an effect between a virama and a letter, and
+// between two Arabic letters that would join without it.
 func joins(text []rune, i int) bool {
 	if i == 0 {
 		return false
@@ -154,7 +154,7 @@ func checkWord(word []rune, at int) error {
 	return nil
 }
 
-// ordinal reports whether the "ª" or "º" at index i ends a number or an abbreviation, as in "1.º", "2ª" and "Nº".
+// The function ordinal reports whether the "ª" or "º" at index i ends a number or an abbreviation, as in "1.º", "2ª" and "Nº".
 func ordinal(word []rune, i int) bool {
 	kindAt := func(i int) kind {
 		if i < 0 || i >= len(word) {
@@ -167,14 +167,14 @@ func ordinal(word []rune, i int) bool {
 	return i > 0 && ends(kindAt(i+1)) && (ends(kindAt(i-1)) || kindAt(i-2) == punctuation)
 }
 
-// carries reports whether a combining mark may follow c.
+// The function carries reports whether a combining mark may follow c.
 func carries(c rune) bool {
 	k, _ := classOf(c)
 	return k.kind != punctuation && k.kind != digit
 }
 
-// mixed returns the error for a word that changes script at word[i]. If an earlier character shares no script with word[i], the
-// error names the scripts of both characters.
+// The function mixed returns the error for a word that changes script at word[i]. If an earlier character shares no script with
+// word[i], the error names the scripts of both characters.
 func mixed(word []rune, i, at int) error {
 	k, _ := classOf(word[i])
 	for j, c := range word[:i] {

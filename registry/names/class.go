@@ -28,7 +28,7 @@ const (
 // class holds the character properties that CheckNotDeceptive needs.
 type class struct {
 	kind kind
-	// order is the sort key for the combining marks on a letter. A character with order 0 is never moved.
+	// The field "order" is the sort key for the combining marks on a letter. A character with order 0 is never moved.
 	order   uint8
 	scripts uint32 // one bit for each script that uses the character
 }

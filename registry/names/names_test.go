@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Check accepts ordinary organisation names in many scripts. The names are real or realistic.
+// CheckNotDeceptive accepts ordinary organisation names in many scripts. The names are real or realistic.
 func TestCheckAcceptsRealNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
@@ -32,7 +32,7 @@ func TestCheckAcceptsRealNames(t *testing.T) {
 	}
 }
 
-// Check refuses names with invisible, look-alike or misplaced characters, with which one organisation could pose as
+// CheckNotDeceptive refuses names with invisible, look-alike or misplaced characters, with which one organisation could pose as
 // another.
 func TestDeceptiveNamesAreRefused(t *testing.T) {
 	t.Parallel()
@@ -164,7 +164,7 @@ func TestNormalizeReturnsUnicodeNFC(t *testing.T) {
 	}
 }
 
-// Fold makes search ignore case and accents: each folded query must be a prefix of its folded name.
+// FoldForSearch makes a search ignore case and accents: each folded query must be a prefix of its folded name.
 func TestFoldedNamesIgnoreCaseAndAccents(t *testing.T) {
 	t.Parallel()
 	cases := map[string]string{

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// forms holds the two Unicode normalisation tables, compositions and separations, as maps.
+// The type forms holds the two Unicode normalisation tables, compositions and separations, as maps.
 type forms struct {
 	parts map[rune][]rune
 	whole map[[2]rune]rune

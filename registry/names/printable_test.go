@@ -5,8 +5,8 @@ import (
 	"unicode"
 )
 
-// IsPrint must match unicode.IsPrint for Unicode 17, so that any root zone that passed unicode.IsPrint stays valid. Later Unicode
-// versions only add characters, and IsPrint rejects the added ones.
+// IsPrintable must match unicode.IsPrint for Unicode 17, so that any root zone that passed unicode.IsPrint stays valid. Later
+// Unicode versions only add characters, and IsPrintable rejects the added ones.
 func TestIsPrintMatchesUnicode17(t *testing.T) {
 	for c := range rune(unicode.MaxRune + 1) {
 		k, _ := classOf(c)

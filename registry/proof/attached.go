@@ -13,7 +13,7 @@ import (
 // MaxAttached is the maximum size of a statement with its bundle, in bytes.
 const MaxAttached = 2 * registry.MaxMovingBytes
 
-// attached is a statement together with its supporting bundle, which comes from another country.
+// The type attached holds a statement together with its supporting bundle. The bundle comes from another country.
 type attached struct {
 	Statement string           `json:"statement"` // compact JWS
 	Bundle    []jsontext.Value `json:"bundle"`    // the bundle's pages

@@ -230,7 +230,7 @@ func (b *Bundle) Next() (nextPageFrom uint64, ok bool) {
 	return b.Record.From + b.Record.leaves(), true
 }
 
-// leaves returns the number of log leaves that h.Entries produce.
+// The method leaves returns the number of log leaves that h.Entries produce.
 func (h *History) leaves() (n uint64) {
 	for i := range h.Entries {
 		n += h.Entries[i].leaves()

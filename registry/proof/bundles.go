@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// part holds the record-specific fields of a bundle. All bundles under one seal share the other fields.
+// The type part holds the record-specific fields of a bundle. All bundles under one seal share the other fields.
 type part struct {
 	Record    *History    `json:"record"`
 	Providers []History   `json:"providers,omitempty"`

@@ -22,8 +22,8 @@ import (
 	"testing"
 )
 
-// This file tests that the test vectors cover the verifier: for each check, some vector must need that check in order to be
-// rejected. A check is a condition that leads to an error, or one operand of "||" in such a condition. The test compiles the
+// This file tests that the test vectors cover the verifier: for each check, some forged vector must be accepted when that check
+// is disabled. A check is a condition that leads to an error, or one operand of "||" in such a condition. The test compiles the
 // package once, with each check wrapped in a call of checkFails.
 
 const (

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// WithWitnessesOf returns a Trust with the same logs as t. The result requires both t's quorum and other's quorum. If t and other
+// WithWitnessesOf returns a Trust with the same logs as t. The result requires the quorums of both t and the other Trust. If both
 // list the same witness key, the witness's name and URL are taken from t.
 func (t *Trust) WithWitnessesOf(other *Trust) *Trust {
 	both := *t

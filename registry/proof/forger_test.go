@@ -167,7 +167,8 @@ func (q *verifyArgs) setSkew(seconds int64) {
 	q.setPolicy(p, "desk")
 }
 
-// replaceFirstPolicy makes text the only policy in the map, and builds a bundle with it and an absent record.
+// replaceFirstPolicy makes the given text the only policy in the map. It then builds a bundle with that policy and an absent
+// record.
 func (q *verifyArgs) replaceFirstPolicy(text string) {
 	delete(q.subjects, merkle.PolicyKey("fr"))
 	q.logPolicy(q.policy, text)
@@ -197,7 +198,7 @@ func (q *verifyArgs) update() registry.Content {
 	return q.draft(registry.Update, q.alice, passport([]string{"safe"}))
 }
 
-// recovery drafts a recover operation that undoes Alice's last operation.
+// The method recovery drafts a "recover" operation that undoes Alice's last operation.
 func (q *verifyArgs) recovery() registry.Content {
 	c := q.draft(registry.Recover, q.alice, passport([]string{"safe"}))
 	c.Undo = c.Prev
@@ -302,8 +303,8 @@ func (q *verifyArgs) arrival() registry.ArrivalContent {
 	return registry.ArrivalContent{Sub: q.alice, From: "fr", Seal: registry.DigestOf(q.seal.Root), Iat: q.now.Unix()}
 }
 
-// arrive logs the passport's arrival in another country, and builds the passport's bundle from that country's log. The current
-// bundle serves as the closing.
+// The method arrive logs the passport's arrival in another country, and builds the passport's bundle from that country's log. The
+// current bundle serves as the Closing, which is the source registry's proof of the move.
 func (q *verifyArgs) arrive(country registry.Country, arrival string) {
 	closing := q.closing()
 	carried := q.b.Record.Entries
@@ -315,7 +316,7 @@ func (q *verifyArgs) arrive(country registry.Country, arrival string) {
 	q.b.Record.Closings = []Closing{closing}
 }
 
-// enter switches to a new registry in another country, and to its trust file.
+// The method enter switches to a new registry in another country, and to that registry's trust file.
 func (q *verifyArgs) enter(country registry.Country) {
 	reg := emptyMemRegistry(q.TB)
 	reg.now = q.memRegistry.now

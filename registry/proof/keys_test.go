@@ -56,7 +56,7 @@ func keyHash(name string, public []byte) uint32 {
 // cosigner makes C2SP tlog-cosignature signatures with a timestamp that the test chooses.
 type cosigner struct {
 	name string
-	key  string // the test key's name; defaults to name
+	key  string // the test key's name; defaults to the field "name"
 	at   time.Time
 }
 

@@ -289,7 +289,7 @@ func (reg *memRegistry) publishRoot(root merkle.Hash) {
 	reg.sign()
 }
 
-// sign signs and cosigns a checkpoint, and sets reg.proof to the tlog-proof of the last leaf.
+// The method sign signs and cosigns a checkpoint, and sets reg.proof to the tlog-proof of the last leaf.
 func (reg *memRegistry) sign() {
 	reg.Helper()
 	root := reg.log.Root()
@@ -370,8 +370,8 @@ func (reg *memRegistry) logEntry(t merkle.LeafType, k merkle.Key, seq uint64, te
 	reg.tick()
 }
 
-// bundle builds a record's bundle at the last seal, including the strands in "shown". It omits the record's first "from" leaves,
-// so 0 gives the whole history.
+// The method bundle builds a record's bundle at the last seal, including the strands in "shown". It omits the record's first
+// "from" leaves, so 0 gives the whole history.
 func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Disclosure) *Bundle {
 	b := &Bundle{V: 1, Log: reg.proof, Seal: reg.seal, Record: reg.history(id, from)}
 	if len(b.Record.Entries) > 0 {
@@ -398,7 +398,7 @@ func (reg *memRegistry) bundle(id registry.ID, from uint64, shown ...registry.Di
 	return b
 }
 
-// tiles holds the log's hashes, keyed by tile level and index.
+// The type tiles holds the log's hashes, keyed by tile level and index.
 type tiles map[[2]int64][]byte
 
 func (t tiles) Tile(at merkle.Tile) ([]byte, error) {
@@ -410,7 +410,7 @@ type row struct {
 	opening merkle.Opening
 }
 
-// rows implements merkle.Rows.
+// The type rows implements merkle.Rows.
 type rows struct {
 	all  []row
 	size int64

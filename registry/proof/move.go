@@ -22,7 +22,7 @@ type Closing struct {
 	Map    Bytes   `json:"map"`
 }
 
-// closed is the result of verifying a Closing.
+// The type closed is the result of verifying a Closing.
 type closed struct {
 	country        registry.Country
 	timelineNumber uint64
@@ -31,8 +31,8 @@ type closed struct {
 	opening        merkle.Opening
 }
 
-// openClosings verifies the source registries' closings. It requires no quorum of witnesses, because the destination registry
-// checked the quorum when the passport arrived, and the witnesses of that time may no longer exist.
+// openClosings verifies each Closing in h. It requires no quorum of witnesses. The destination registry checked the quorum when
+// the passport arrived, and the witnesses of that time may no longer exist.
 func (v *verifier) openClosings(h *History) error {
 	v.closings = nil
 	for i := range h.Closings {
@@ -60,7 +60,7 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 
-// stay returns the policies of the record's current country, according to the entries replayed into s so far.
+// The method stay returns the policies of the record's current country, according to the entries replayed into s so far.
 func (v *verifier) stay(s *Subject) (policies, error) {
 	in := closed{country: v.log.country, policies: v.policies}
 	if s.arrivals < len(v.closings) {
@@ -73,9 +73,9 @@ func (v *verifier) stay(s *Subject) (policies, error) {
 	return in.policies, nil
 }
 
-// close validates the entry with which a source registry closed a passport. The entry's text repeats the transfer.
+// The method close validates the entry with which a source registry closed a passport. The entry's text repeats the transfer.
 func (v *verifier) close(s *Subject, e *Entry, under policies) error {
-	// Ignore a policy with the same timestamp as the closing, because the log may list that policy after the closing.
+	// Ignore a policy with the same timestamp as this entry, because the log may list that policy after the entry.
 	policy := under.at(e.Time - 1)
 	s.history.SetPolicy(&policy.Policy)
 	if err := s.history.Close(e.Time); err != nil {
@@ -84,7 +84,8 @@ func (v *verifier) close(s *Subject, e *Entry, under policies) error {
 	return s.add(merkle.TypeMoved, s.history.Lineage().Seq, e, e.Salt)
 }
 
-// arrive validates the arrival that follows a closing. The arrival's leaf and all later leaves are in the destination's log.
+// The method arrive validates the entry that records a passport's arrival, after the source registry has closed the passport.
+// That entry's leaf and all later leaves are in the destination's log.
 func (v *verifier) arrive(s *Subject, e *Entry) error {
 	a, err := registry.ParseArrival([]byte(e.JWS))
 	switch {
@@ -147,15 +148,15 @@ func (v *verifier) checkPlace(h *History, s *Subject) error {
 // history.
 func (s *Subject) Left() map[registry.Country]merkle.Opening { return maps.Clone(s.left) }
 
-// ClosedIn returns a map with an entry for each country from which the passport has completed a move. The value is the country's
-// timeline number at its most recent closing of the passport. The map is never nil, and belongs to the caller.
+// ClosedIn returns a map with an entry for each country from which the passport has completed a move. The value is the timeline
+// number that the country had when it last closed the passport. The map is never nil, and belongs to the caller.
 func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	numbers := map[registry.Country]uint64{}
 	maps.Copy(numbers, s.closedIn)
 	return numbers
 }
 
-// in returns the part of s that concerns the given country's log. s can be nil.
+// The method "in" returns the part of s that concerns the given country's log. s can be nil.
 func (s *Subject) in(country registry.Country) *Subject {
 	if s == nil || s.country == "" || s.country == country {
 		return s

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// policies lists every policy in a registry's log, each with the time at which it took effect.
+// The type policies lists every policy in a registry's log, each with the time at which it took effect.
 type policies []inForce
 
 type inForce struct {
@@ -18,7 +18,7 @@ type inForce struct {
 	signer jws.Multikey
 }
 
-// policy verifies the policy's history.
+// The method policy verifies the history of the registry's policy.
 func (v *verifier) policy(h *History) error {
 	if h.ID != "" || h.Closings != nil || h.To != "" {
 		return wrong("the policy has members that only a record has")
@@ -79,9 +79,9 @@ type policyInForce struct {
 	first bool // this is the log's first policy, and the entry may be older than it
 }
 
-// at returns the policy that applied to entries logged at the time t. Log entries with the same timestamp (from one Raft entry)
-// have no known order. If the policy changed at t, the result therefore allows whatever the old or the new policy allows. The
-// result has the new policy's recovery window, which is never shorter than the old one.
+// The method "at" returns the policy that applied to entries logged at the time t. Log entries with the same timestamp (from one
+// Raft entry) have no known order. If the policy changed at t, the result therefore allows whatever the old or the new policy
+// allows. The result has the new policy's recovery window, which is never shorter than the old one.
 func (ps policies) at(t registry.Millis) policyInForce {
 	next := slices.IndexFunc(ps, func(p inForce) bool { return p.from > t })
 	if next < 0 {

@@ -51,7 +51,7 @@ type randomHistory struct {
 
 var keyNames = []string{"safe", "phone", "thief"}
 
-// passport draws a record with one to three rotation keys, and perhaps the scene's strand.
+// The method passport generates a random record with one to three rotation keys, and perhaps the scene's strand.
 func (p *randomHistory) passport(t *rapid.T) *registry.Record {
 	rotation := rapid.Permutation(keyNames).Draw(t, "rotation")[:rapid.IntRange(1, 3).Draw(t, "keys")]
 	if rapid.Bool().Draw(t, "strand") {
@@ -69,7 +69,7 @@ func (p *randomHistory) organisation(t *rapid.T) *registry.Record {
 	return r
 }
 
-// operation submits a random operation on one of the records in ids. The registry may reject it.
+// The method operation submits a random operation on one of the records in ids. The registry may reject it.
 func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*rapid.T) *registry.Record) {
 	act := rapid.SampledFrom([]registry.Act{
 		registry.Update, registry.Create, registry.Update, registry.Recover, registry.Recover,
@@ -123,7 +123,7 @@ func (p *randomHistory) operation(t *rapid.T, ids *[]registry.ID, record func(*r
 	}
 }
 
-// status tries to accredit or suspend a random organisation. The registry may reject the status.
+// The method status tries to accredit or suspend a random organisation. The registry may reject the statement.
 func (p *randomHistory) status(t *rapid.T) {
 	id := rapid.SampledFrom(p.organisations).Draw(t, "id")
 	err := p.submitStatus(registry.StatusContent{
@@ -137,7 +137,7 @@ func (p *randomHistory) status(t *rapid.T) {
 	t.Logf("status: %v", err)
 }
 
-// acceptance makes the vault accept or withdraw a random passport's strand. The registry may reject the statement.
+// The method acceptance makes the vault accept or withdraw a random passport's strand. The registry may reject the statement.
 func (p *randomHistory) acceptance(t *rapid.T) {
 	id := rapid.SampledFrom(p.passports).Draw(t, "id")
 	t.Logf("acceptance: %v", p.submitAcceptance(id, p.strand, rapid.Bool().Draw(t, "accepted"), "sign-1"))

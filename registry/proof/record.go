@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// record verifies the history of a passport or an organisation.
+// The method record verifies the history of a passport or an organisation.
 func (v *verifier) record(h *History) (*Subject, error) {
 	if h.ID == "" {
 		return nil, wrong("a record of the bundle has no id")

@@ -42,7 +42,7 @@ type Checkpoint struct {
 	Quorum string
 }
 
-// opened is a checkpoint with a verified signature from a log in the trust file.
+// The type opened is a checkpoint with a verified signature from a log in the trust file.
 type opened struct {
 	Checkpoint
 	log  *origin
@@ -166,8 +166,8 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 	return nil
 }
 
-// complete returns the time of the cosignature that completed the quorum, or zero if no quorum is required. It ignores a
-// cosignature whose time differs from the seal's by more than MaxSkew, because such a cosignature could make an old seal look
+// The method complete returns the time of the cosignature that completed the quorum, or zero if no quorum is required. It ignores
+// a cosignature whose time differs from the seal's by more than MaxSkew, because such a cosignature could make an old seal look
 // new.
 func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, error) {
 	if t.quorum == none {

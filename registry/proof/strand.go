@@ -43,7 +43,7 @@ func (v *verifier) strands(b *Bundle) error {
 	return v.strandsIn(b, record, &v.answer.Strands)
 }
 
-// version verifies the strands of a bundle whose Version field is set. The record's history can be nil.
+// The method version verifies the strands of a bundle whose Version field is set. The record's history can be nil.
 func (v *verifier) version(b *Bundle, history *registry.Replay) error {
 	if history != nil {
 		for _, o := range history.Operations() {
@@ -126,8 +126,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	return s, nil
 }
 
-// hear verifies the provider's latest statement about a strand, and sets s.Accepted if the statement is still valid. The argument
-// "provider" is nil if the provider's keys are unknown.
+// The method hear verifies the provider's latest statement about a strand, and sets s.Accepted if the statement is still valid.
+// The argument "provider" is nil if the provider's keys are unknown.
 func (v *verifier) hear(s *Strand, p *Placement, passport *registry.Lineage, proved *Subject, provider *registry.Replay) error {
 	if p.Last == nil || p.Chain == nil {
 		return wrong("the last statement of its provider is missing")
@@ -163,7 +163,7 @@ func (v *verifier) hear(s *Strand, p *Placement, passport *registry.Lineage, pro
 	return err
 }
 
-// signed checks that the provider signed a statement, and reports whether the statement is still valid.
+// The function signed checks that the provider signed a statement, and reports whether the statement is still valid.
 func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.Replay) (stands bool, err error) {
 	if provider.Keyring().Counts(a, logged) {
 		return true, nil
@@ -176,7 +176,7 @@ func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.R
 	return false, a.Verify(provider.InForce())
 }
 
-// place sets s.Endpoints. If the endpoints must not be shown, it puts the reason in s.Withheld instead.
+// The method place sets s.Endpoints. If the endpoints must not be shown, it puts the reason in s.Withheld instead.
 func (s *Strand) place(provider *Subject) {
 	view := registry.ProviderView{
 		Known: provider.OrgStatus() != "", Reachable: true, Status: provider.Status(), OrgStatus: provider.OrgStatus(),

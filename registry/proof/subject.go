@@ -30,7 +30,7 @@ type Subject struct {
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	// older is used if the history field is nil. It is the latest earlier Subject that has a history.
+	// The field "older" is the latest earlier Subject that has a history. It is used if the field "history" is nil.
 	older *Subject
 }
 
@@ -101,7 +101,7 @@ func (s *Subject) Size() int {
 	return size
 }
 
-// full returns s if it has a history, or else the latest earlier Subject that has one, or nil.
+// The method full returns s if s has a history. Otherwise it returns the latest earlier Subject that has a history, or nil.
 func (s *Subject) full() *Subject {
 	if s == nil || s.history != nil || s.policies != nil {
 		return s

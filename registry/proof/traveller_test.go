@@ -24,7 +24,7 @@ func newTraveller(q *verifyArgs) *traveller {
 	return &traveller{q: q, last: operations[len(operations)-1].Operation}
 }
 
-// next drafts the operation that follows t.last.
+// The method next drafts the operation that follows t.last.
 func (t *traveller) next(act registry.Act) registry.Content {
 	return registry.Content{Act: act, ID: t.q.alice, Prev: t.last.Name, Seq: t.last.Seq + 1, Iat: t.q.clock().Unix(),
 		Record: passport([]string{"safe", "new phone"})}
@@ -43,7 +43,7 @@ func (t *traveller) operate(c registry.Content, signer string) {
 	t.log(actTypes[c.Act], t.last.Message().Compact())
 }
 
-// transfer signs a transfer with the weaker key, so that t.undo can revert it.
+// The method transfer signs a transfer with the weaker key, so that t.undo can revert it.
 func (t *traveller) transfer(to registry.Country) {
 	c := t.next(registry.Transfer)
 	c.To = to
@@ -63,7 +63,8 @@ func (t *traveller) close() {
 	t.q.b.Record.To = t.last.To
 }
 
-// arrive logs the arrival in the last transfer's destination, with the current bundle as the closing.
+// The method arrive logs the passport's arrival in the country that the last transfer named. The current bundle serves as the
+// Closing.
 func (t *traveller) arrive() {
 	q := t.q
 	arrival := q.arrival()

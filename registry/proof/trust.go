@@ -32,13 +32,14 @@ type Trust struct {
 	// firstQuorum is the quorum that IsFirstQuorum tests. Only WithWitnessesOf sets it.
 	firstQuorum string
 
-	// successors maps a country and an accreditation key to the first timeline number for which the key is a successor.
+	// The field "successors" maps a country and an accreditation key to the first timeline number for which the key is a
+	// successor.
 	successors map[successor]uint64
 	ever       *Trust // current and former logs; nil if the file lists no former log
 	zone       *Zone  // nil without a root zone
 }
 
-// origin holds the keys and URLs of one log. A log has several keys after a key rotation.
+// The type origin holds the keys and URLs of one log. A log has several keys after a key rotation.
 type origin struct {
 	country registry.Country
 	keys    []string // note verifier keys, as written in the trust file and the policy
@@ -47,13 +48,13 @@ type origin struct {
 	known   note.Verifiers // the log's keys and those of its eligible witnesses
 }
 
-// group is a set of witnesses or other groups. Its need field is the number of members that must cosign.
+// A group is a set of witnesses or other groups. Its field "need" is the number of members that must cosign.
 type group struct {
 	need    int
 	members []string
 }
 
-// none is the quorum that needs no witness.
+// The constant none names the quorum that needs no witness.
 const none = "none"
 
 // ParseTrust parses a trust file, which is a C2SP tlog-policy as specified in registry/FORMAT.md. The error's kind is Invalid,
@@ -243,8 +244,8 @@ func countryOf(origin string) (registry.Country, error) {
 	return "", bad("log %.80q: expected an origin such as registry.example/fr, whose second part is the country", origin)
 }
 
-// operator returns the host in a key's name, which identifies the operator of the log or witness. An operator cannot cosign its
-// own log.
+// The function operator returns the host in a key's name. The host identifies the operator of the log or witness. An operator
+// cannot cosign its own log.
 func operator(name string) string {
 	host, _, _ := strings.Cut(name, "/")
 	return host
@@ -330,7 +331,7 @@ func (p *trustParser) define(name string) error {
 	return nil
 }
 
-// has reports whether the witnesses that have signed satisfy the named witness or group.
+// The method "has" reports whether the witnesses that have signed satisfy the named witness or group.
 func (t *Trust) has(name string, signed map[string]bool) bool {
 	g, ok := t.groups[name]
 	if !ok {

@@ -130,7 +130,7 @@ func newVerifier(c *opened, seal Seal, trust *Trust, known Known) *verifier {
 	}
 }
 
-// known returns the subject as the client verified it earlier in this country's log, or nil.
+// The method known returns the subject as the client verified it earlier in this country's log, or nil.
 func (v *verifier) known(k merkle.Key) *Subject {
 	if v.before == nil {
 		return nil
@@ -241,13 +241,13 @@ func (v *verifier) lookUp(what string, k merkle.Key, proof []byte) (*Subject, er
 	return s, nil
 }
 
-// contradicts reports whether o has the same leaf count as s, but different leaves.
+// The method contradicts reports whether o has the same leaf count as s, but different leaves.
 func (s *Subject) contradicts(o merkle.Opening) bool {
 	return o.Count == s.Opening.Count && o != s.Opening
 }
 
-// history replays the entries of h and compares the result with the map. The apply function must validate one entry and add its
-// leaves to the subject. h may have no entries, for example if the client already knows them.
+// The method history replays the entries of h and compares the result with the map. The function "apply" must validate one entry
+// and add the entry's leaves to the subject. h may have no entries, for example if the client already knows them.
 func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry) error) (*Subject, error) {
 	proved, err := v.lookUp(h.name(), k, h.Map)
 	if err != nil {
@@ -299,7 +299,7 @@ func rewritten(what string, count uint64) error {
 	return wrong("%s: the first %d entries are not those that were proved before: the registry has rewritten them", what, count)
 }
 
-// compare checks that the opening computed from the entries (got) equals the opening in the map (want).
+// The function compare checks that the opening computed from the entries (got) equals the opening in the map (want).
 func compare(h *History, got, want merkle.Opening) error {
 	switch {
 	case got.Count < want.Count && h.More:

@@ -92,7 +92,8 @@ func (m Mark) fewer(record *proof.Subject) string {
 
 // checkOperations returns what the owner must do, or "".
 func (m Mark) checkOperations(record *proof.Subject) string {
-	// base is the record of the last operation that was not undone. A "recover" operation also starts from that record.
+	// The variable "base" is the record of the last operation that was not undone. A "recover" operation also starts from that
+	// record.
 	var base *registry.Record
 	confirm := false
 	for _, o := range record.History().Operations() {

@@ -26,7 +26,7 @@ func withKeys(r *rogue.Registry, names ...string) *registry.Record {
 	return record
 }
 
-// play applies a comma-separated list of changes to the provider's record. Each has the form "SIGNER ACTION".
+// The function play applies a comma-separated list of changes to the provider's record. Each change has the form "SIGNER ACTION".
 func play(t *testing.T, r *rogue.Registry, changes string) {
 	for change := range strings.SplitSeq(changes, ", ") {
 		r.Skew += 2 * time.Second

@@ -118,7 +118,7 @@ func (m Mark) IsMoveSupersededBy(destinationMark Mark) bool {
 	return m.operation.Leaving && (destinationMark.operation.Name == m.operation.Name || destinationMark.operation.Iat > m.operation.Iat)
 }
 
-// Before reports whether m is from an earlier timeline than other, or from an earlier point in the same timeline.
+// Before reports whether m is from an earlier timeline than the other mark, or from an earlier point in the same timeline.
 func (m Mark) Before(other Mark) bool {
 	if m.TimelineNumber != other.TimelineNumber {
 		return m.TimelineNumber < other.TimelineNumber

@@ -31,7 +31,8 @@ type schema struct {
 	validator   *jsonschema.Schema
 }
 
-// compiled returns the schemas, keyed by shape name. It panics on error, because the schemas are embedded at build time.
+// The function compiled returns the schemas, keyed by shape name. It panics on error, because the schemas are embedded at build
+// time.
 var compiled = sync.OnceValue(func() map[string]schema {
 	byName := map[string]schema{}
 	compiler := jsonschema.NewCompiler()
@@ -80,7 +81,7 @@ func (s Shape) validate(record map[string]any) (month string, _ error) {
 	return month, err
 }
 
-// reasons returns a message for each violation in the error tree e.
+// The method reasons returns a message for each violation in the error tree e.
 func (c *schema) reasons(e *jsonschema.ValidationError) (all []string) {
 	switch k := e.ErrorKind.(type) {
 	case *kind.Schema, *kind.Group:

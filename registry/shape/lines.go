@@ -58,7 +58,7 @@ func (s Shape) Lines(ndjsonFile io.Reader, yearMonth string) iter.Seq2[Line, err
 	}
 }
 
-// judge validates one line. It returns the zero Line for a blank line or a signature.
+// The method judge validates one line. It returns the zero Line for a blank line or a signature.
 func (s Shape) judge(text []byte, month string) Line {
 	trimmed := bytes.Trim(text, " \t\r\n")
 	if len(trimmed) == 0 {

@@ -122,7 +122,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 
 // Lines reports an overlong or undecodable line and continues, but stops at a read error.
 func TestReaderSkipsBadLinesButStopsAtReadError(t *testing.T) {
-	// padded returns a valid record of n bytes, followed by a line ending.
+	// The function padded returns a valid record of n bytes, followed by a line ending.
 	padded := func(n int) string {
 		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`
 		return begin + strings.Repeat("p", n-len(begin)-2) + "\"}\r\n"

@@ -44,7 +44,7 @@ func discoveryError(err error, status int) error {
 	return e
 }
 
-const maxProblem = 64 << 10 // bytes
+const maxProblem = 64 << 10 // in bytes
 
 // Refused reports whether err is a definitive rejection, meaning that the request had no effect. After any other error, the gate
 // may or may not have acted.
@@ -53,8 +53,9 @@ func Refused(err error) bool {
 	return reason != "" && reason != Unauthorised && !Temporary(err)
 }
 
-// unanswered sets err's cause to "outcome-unknown" if r is a write that the gate may have carried out. That is the case if the
-// request was sent and the gate did not respond. It is also the case if the gate returned a server error that names no cause.
+// The function unanswered sets err's cause to "outcome-unknown" if r is a write that the gate may have carried out. That is the
+// case if the request was sent and the gate did not respond. It is also the case if the gate returned a server error that names
+// no cause.
 func unanswered(r *http.Request, err error) error {
 	reads := r == nil || r.Method == http.MethodGet || r.Method == http.MethodHead || strings.HasSuffix(r.URL.Path, PathToken)
 	e, ok := errors.AsType[*grant.Error](err)
@@ -114,7 +115,7 @@ func refusalIn(r *http.Request, answer *http.Response) error {
 	return refusal
 }
 
-// foreign returns the error for a response that did not come from the gate.
+// The function foreign returns the error for a response that did not come from the gate.
 func foreign(vault string, answer *http.Response) error {
 	e := grant.Errorf(Unreachable, "%s does not answer: another server, such as a proxy, sent %d %s", vault,
 		answer.StatusCode, http.StatusText(answer.StatusCode))
@@ -177,8 +178,8 @@ func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
 
 func isEnding(r grant.Reason) bool { return r == grant.Revoked || r == grant.Expired }
 
-// hasForm reports whether a successful response without HeaderGate has the status and headers that a gate would send for r. JSON
-// bodies are checked later, by decode.
+// hasForm reports whether a successful response without HeaderGate has the status and headers that a gate would send for r.
+// Gate.decode checks a JSON body later.
 func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 	issuer, err := url.Parse(g.Issuer)
 	if err != nil {
@@ -220,8 +221,8 @@ func (g *Gate) decode(answer *http.Response, v any) error {
 	return nil
 }
 
-// complete reports whether a decoded response contains a field that gates always include. Without this check, JSON from a proxy
-// could be mistaken for an empty list.
+// The function complete reports whether a decoded response contains a field that gates always include. Without this check, JSON
+// from a proxy could be mistaken for an empty list.
 func complete(v any) bool {
 	switch v := v.(type) {
 	case *Metadata:
@@ -244,8 +245,8 @@ func complete(v any) bool {
 	return false
 }
 
-// confirm checks that a write took effect, and closes the response's empty body. It trusts the status only if the response has
-// the gate's headers. If a proxy has stripped those headers, confirm calls readBack instead.
+// The method confirm checks that a write took effect, and closes the response's empty body. It trusts the status only if the
+// response has the gate's headers. If a proxy has stripped those headers, it calls readBack instead.
 func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
 	answer.Body.Close()
 	if hasGateHeaders(answer.Header) {

@@ -11,7 +11,7 @@ import (
 const (
 	PathReserved = "dcann/" // no folder's path begins with this prefix
 	PathToken    = "dcann/token"
-	PathPlaces   = "dcann/places/" // + a strand ID
+	PathPlaces   = "dcann/places/" // a strand ID follows
 	PathHolder   = "dcann/holder"
 	PathGrants   = "dcann/grants" // a grant's route adds "/" and the grant ID
 	PathReceipts = "dcann/receipts"
@@ -90,7 +90,7 @@ const (
 type Token struct {
 	AccessToken string   `json:"access_token"`
 	TokenType   string   `json:"token_type"`
-	ExpiresIn   int64    `json:"expires_in"` // seconds
+	ExpiresIn   int64    `json:"expires_in"` // in seconds
 	Grant       string   `json:"grant,omitzero"`
 	Details     []Detail `json:"authorization_details,omitempty"`
 }
@@ -168,8 +168,8 @@ type Place struct {
 	ID    string `json:"id"`
 	Path  string `json:"path"`
 	State string `json:"state"`
-	// Disclosure is set only if the Place is part of a Holder. It is the strand's disclosure that the passport's record lists. If
-	// the record lists none, Disclosure is the newest one.
+	// Disclosure is set only if the Place is part of a Holder. It is the folder's disclosure whose digest is in the passport's
+	// record. If the record lists none of the folder's disclosures, Disclosure is the newest one.
 	Disclosure string `json:"disclosure,omitzero"`
 
 	// These fields hold the state of a move. From stays set after the move, so that each of the holder's devices can find the old
@@ -191,7 +191,7 @@ type Held struct {
 	Grant     string      `json:"grant"`
 	Status    string      `json:"status"`             // Live, "revoked", "replaced", "expired" or "paused"
 	Provider  registry.ID `json:"provider,omitzero"`  // the provider of the new grant, if Status is "replaced"
-	Successor grant.Name  `json:"successor,omitzero"` // if replaced
+	Successor grant.Name  `json:"successor,omitzero"` // the ID of the new grant, if Status is "replaced"
 	Receipt   string      `json:"receipt,omitzero"`   // the receipt for the revocation or replacement, if any
 }
 

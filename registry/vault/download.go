@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// download opens the file at the given route. If the connection breaks, reads of the response body try to resume the download for
-// up to ResumeFor. The content is checked against the file's digest. The given name identifies the file in errors.
+// The method download opens the file at the given route. If the connection breaks, reading the response body tries to resume the
+// download for up to ResumeFor. The content is checked against the file's digest. The given name identifies the file in errors.
 func (s *Session) download(ctx context.Context, route, name string) (*http.Response, error) {
 	answer, err := s.send(ctx, http.MethodGet, route, nil, nil)
 	if err != nil {
@@ -38,7 +38,8 @@ func (s *Session) download(ctx context.Context, route, name string) (*http.Respo
 	return answer, nil
 }
 
-// resumable reports whether the response has a validator, such as an ETag, that reliably identifies the file's version.
+// The function resumable reports whether the response has a validator, such as an ETag, that reliably identifies the file's
+// version.
 func resumable(answer *http.Response) bool {
 	h := answer.Header
 	if answer.StatusCode != http.StatusOK || h.Get("Content-Encoding") != "" {
@@ -86,7 +87,7 @@ type resumingBody struct {
 	brokeAt time.Time // time of the first failure since the last byte arrived
 	final   error     // the sticky error that every further Read returns
 
-	// mu guards the part field. During a move, a transport calls Read while another goroutine may call Close.
+	// mu guards the field "part". During a move, a transport calls Read while another goroutine may call Close.
 	mu   sync.Mutex
 	part io.ReadCloser // the body of the latest response; only Read replaces it
 }

@@ -63,8 +63,8 @@ func (u Upload) request() (http.Header, error) {
 	return header, nil
 }
 
-// route returns the route to the named file in the strand folder at the given path. If the "folder" argument is true, the name
-// refers to a subfolder, and an empty name means the strand folder itself.
+// The function route returns the route to the named file in the strand folder at the given path. If the "folder" argument is
+// true, the name refers to a subfolder, and an empty name means the strand folder itself.
 func route(path, name string, folder bool) (string, error) {
 	if !registry.ValidPath(path) {
 		return "", grant.Errorf(Invalid, "path %.80q is invalid: expected the path of a strand, such as s/8f3c", path)
@@ -180,7 +180,7 @@ func (s *Session) List(ctx context.Context, strandPath, subfolder string) ([]Ite
 	return all.Items, err
 }
 
-// list fetches all pages of a listing, restricted to names that begin with prefix.
+// The method list fetches all pages of a listing. The listing includes only the names that begin with the given prefix.
 func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Listing, _ error) {
 	to, err := route(path, folder, true)
 	if err != nil {

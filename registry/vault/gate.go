@@ -28,7 +28,7 @@ type Gate struct {
 
 	transport http.RoundTripper
 	ahead     time.Duration // how far the gate's clock is ahead of ours
-	// features is nil if the gate lists no features. It is a pointer so that Gate stays comparable.
+	// The field "features" is nil if the gate lists no features. It is a pointer so that Gate stays comparable.
 	features  *[]Feature
 	fileBytes int64 // maximum file size; 0 if the gate announces none
 	closed    bool  // the provider has deactivated its record
@@ -123,7 +123,7 @@ func (g *Gate) Token(ctx context.Context, signer grant.Signer, scope Scope) (*To
 	return g.token(ctx, signer, scope, "")
 }
 
-// token is like Token, but also sends storedGrant unless it is empty: see Session.StoredGrant.
+// The method token is like Token, but also sends storedGrant unless it is empty: see Session.StoredGrant.
 func (g *Gate) token(ctx context.Context, by grant.Signer, scope Scope, storedGrant string) (*Token, error) {
 	assertion, err := grant.Assert(by, g.Issuer, time.Now().Add(g.ahead))
 	if err != nil {
@@ -215,7 +215,7 @@ func RetryAfter(responseHeader http.Header) time.Duration {
 	return httpheader.ParseRetryAfter(responseHeader, time.Now())
 }
 
-// sized is a request body and its length, which is -1 if unknown.
+// The type sized holds a request body and its length, which is -1 if unknown.
 type sized struct {
 	io.Reader
 	size int64

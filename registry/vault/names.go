@@ -56,7 +56,7 @@ func CheckStoredName(fileName string) error {
 	return nil
 }
 
-// unsafe reports whether c is a control character or changes the direction of text.
+// The function unsafe reports whether c is a control character or changes the direction of text.
 func unsafe(c rune) bool {
 	return unicode.IsControl(c) || c > 0x7f && unicode.Is(unicode.Bidi_Control, c)
 }
@@ -96,10 +96,10 @@ func replaceBeforeHex(name, old, with string) string {
 	return out.String()
 }
 
-// plain sanitises untrusted text for a message: it truncates the text, and replaces unsafe characters with spaces.
+// The function plain sanitises untrusted text for a message: it truncates the text, and replaces unsafe characters with spaces.
 func plain(s string) string { return strings.Map(visible, s[:min(len(s), 600)]) }
 
-// plainError applies plain to an error whose message may quote untrusted text. Of the wrapped errors, only the cause survives.
+// plainError sanitises an error whose message may quote untrusted text. Of the wrapped errors, only the cause survives.
 func plainError(err error) error { return cause.Of(err).Errorf("%s", plain(err.Error())) }
 
 func visible(c rune) rune {

@@ -111,12 +111,12 @@ type Problem struct {
 	Cause      string       `json:"cause,omitzero"`      // see grant.Error.CauseCode
 	RetryAfter int64        `json:"retryAfter,omitzero"` // seconds, as in the header Retry-After
 	Provider   registry.ID  `json:"provider,omitzero"`   // the provider of the new grant, if the grant was replaced
-	Successor  grant.Name   `json:"successor,omitzero"`  // if replaced
-	Exp        int64        `json:"exp,omitzero"`        // if expired
+	Successor  grant.Name   `json:"successor,omitzero"`  // the ID of the new grant, if the grant was replaced
+	Exp        int64        `json:"exp,omitzero"`        // the expiry time, if the grant has expired
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error
 }
 
-// causes holds the cause.Cause for each grant.Reason that implies one.
+// The table causes holds the cause.Cause for each grant.Reason that implies one.
 var causes = map[grant.Reason]cause.Cause{Damaged: cause.FileDamaged, Full: cause.DiskFull, RateLimited: cause.RateLimit}
 
 // ProblemOf converts e to a Problem, and sets only the fields that the RFC 6749 and RFC 9457 forms share.
@@ -129,7 +129,7 @@ func ProblemOf(e *grant.Error) Problem {
 	return p
 }
 
-// err converts p, received with the given HTTP status, back into an error. p's text is untrusted.
+// The method err converts p back into an error, given the response's HTTP status. The text in p is untrusted.
 func (p Problem) err(status int) *grant.Error {
 	e := &grant.Error{Reason: p.Reason, Detail: plain(p.Detail + p.Description), Provider: p.Provider, Successor: p.Successor,
 		Exp: p.Exp, Ended: p.Ended, RetryAfter: time.Duration(min(max(p.RetryAfter, 0), 1<<31)) * time.Second}

@@ -36,8 +36,8 @@ type Session struct {
 	by    grant.Signer
 	scope Scope
 
-	// fetching is the lock that is held while a token is fetched. It is a channel because blocking on a mutex would stall
-	// synctest's clock.
+	// The field "fetching" is the lock that is held while a token is fetched. It is a channel because blocking on a mutex would
+	// stall synctest's clock.
 	fetching chan struct{}
 	token    atomic.Pointer[Token]
 	until    time.Time
@@ -66,8 +66,8 @@ func (s *Session) Token(ctx context.Context) (*Token, error) {
 	return t, nil
 }
 
-// send makes a request with an access token. If the gate rejects the token, as it may after a restore, send retries once with a
-// new token. It cannot retry if the body is a stream.
+// The method send makes a request with an access token. If the gate rejects the token, as it may after a restore, the method
+// retries once with a new token. It cannot retry if the body is a stream.
 func (s *Session) send(ctx context.Context, method, route string, header http.Header, body io.Reader) (*http.Response, error) {
 	if header == nil {
 		header = http.Header{}
@@ -98,7 +98,7 @@ func (s *Session) send(ctx context.Context, method, route string, header http.He
 	}
 }
 
-// call makes a request with a small body, and decodes the JSON response into out.
+// The method call makes a request with a small body, and decodes the JSON response into the argument "out".
 func (s *Session) call(ctx context.Context, method, route, mediaType string, body []byte, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -113,7 +113,7 @@ func (s *Session) call(ctx context.Context, method, route, mediaType string, bod
 	return s.Gate.decode(answer, out)
 }
 
-// change makes a write whose request and response have no body. See Gate.confirm for readBack.
+// The method change sends a write request. Neither the request nor the response has a body. See Gate.confirm for readBack.
 func (s *Session) change(ctx context.Context, method, route string, header http.Header, readBack func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -124,8 +124,8 @@ func (s *Session) change(ctx context.Context, method, route string, header http.
 	return s.Gate.confirm(answer, readBack)
 }
 
-// pages calls get once per page, until get returns an empty cursor. Each call receives a query string with the cursor from the
-// previous call.
+// The method pages calls the function "get" once per page, until that function returns an empty cursor. Each call receives a
+// query string with the cursor from the previous call.
 func (s *Session) pages(get func(query string) (next string, err error)) error {
 	for after := ""; ; {
 		next, err := get("?after=" + url.QueryEscape(after))

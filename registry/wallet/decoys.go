@@ -44,8 +44,8 @@ func (d decoys) made(digest registry.Digest) bool {
 	return hmac.Equal(d.tag(sum[:decoyHalf]), sum[decoyHalf:])
 }
 
-// insert adds a strand's digest to digests, in place of a decoy that d recognises. If there is no such decoy, insert appends the
-// digest, and pads the list with decoys to 8, 16, 32 or 64 entries.
+// The method insert adds a strand's digest to the list, in place of a decoy that d recognises. If there is no such decoy, the
+// method appends the digest, and pads the list with decoys to 8, 16, 32 or 64 entries.
 func (d decoys) insert(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
 	placed := slices.Clone(digests)
 	if at := slices.IndexFunc(placed, d.made); at >= 0 {

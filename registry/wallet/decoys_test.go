@@ -41,8 +41,8 @@ func TestDecoyIsRecognisedOnlyByItsCreator(t *testing.T) {
 	}
 }
 
-// insert puts a strand's digest in place of a decoy that was made with the same key. A list starts with 8 digests, and doubles
-// when no such decoy is left.
+// The method insert puts a strand's digest in place of a decoy that was made with the same key. A list starts with 8 digests, and
+// doubles when no such decoy is left.
 func TestAddingStrandReplacesOnlyOwnDecoys(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)
@@ -86,7 +86,7 @@ func TestAddingStrandReplacesOnlyOwnDecoys(t *testing.T) {
 	}
 }
 
-// A list of the maximum length cannot grow, so insert fails if the key recognises none of the decoys.
+// A list of the maximum length cannot grow, so adding a strand fails if the key recognises none of the decoys.
 func TestAddingStrandFailsIfNoDecoyIsReplaceable(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)

@@ -96,8 +96,8 @@ func (l *Loss) refusal() error {
 	return errtag.ChangesLost.Wrap(l.errorf("%s", l.needs), l.noun(), l.id)
 }
 
-// unfinished returns the error from l.refusal, if any. It also fails if the owner has signed only some of the lost changes again.
-// l may be nil.
+// The method unfinished returns the error from l.refusal, if any. It also fails if the owner has signed only some of the lost
+// changes again. l may be nil.
 func (l *Loss) unfinished() error {
 	if l == nil {
 		return nil
@@ -199,7 +199,7 @@ func (d Dir) lostProof(id registry.ID, timelineNumber uint64) (*proof.Answer, er
 	return proof.VerifyAt(Kept{Proof: bundle}.Home, bundle, trust.Trust, nil, bundle.Seal.Time.Time())
 }
 
-// lostFile returns the path in proofs/lost to which setAside copies file.
+// lostFile returns the path in proofs/lost to which setAside copies the given file.
 func (d Dir) lostFile(file string, timelineNumber uint64) string {
 	return filepath.Join(d.lostProofs(), fmt.Sprintf("%d-%s", timelineNumber, filepath.Base(file)))
 }

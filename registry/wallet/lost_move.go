@@ -12,7 +12,8 @@ import (
 
 // A registry that is restored from a backup may lose a finished move, and show the passport as it was before. For example, a
 // passport moves from xa to xb, and xa is then restored from an older backup. Both countries now prove that they have the
-// passport. But xb's proof includes a closing that xa signed before the restore, and xa's own proof lacks that closing.
+// passport. But xb's proof includes a proof.Closing, which shows that xa closed the passport before the restore. That Closing is
+// missing from xa's own proof.
 //
 // The holder then signs the transfer in xa again. This creates a second branch of the history. The branch serves only to point
 // clients to xb. The wallet keeps the proof from xb, and ignores the branch.
@@ -36,14 +37,14 @@ func leftBeforeRestore(abroad, restored *proof.Bundle) (to registry.Country, lef
 		return "", false
 	}
 
-	// A proof has one closing for each move of the passport, the oldest first.
+	// A proof has one Closing for each move of the passport, the oldest first.
 	knownMoves := len(restored.Record.Closings)
 	if knownMoves >= len(abroad.Record.Closings) {
 		return "", false
 	}
 
-	// Take the first move that the restored proof lacks. It was lost if this country closed it on an earlier timeline, before a
-	// restore.
+	// Take the first move that the restored country's proof lacks. That move was lost if the restored country closed the passport
+	// on an earlier timeline, before a restore.
 	closing := abroad.Record.Closings[knownMoves]
 	if closedBy(closing) != restored.Country() || closing.Seal.Epoch >= restored.Seal.Epoch {
 		return "", false

@@ -10,8 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// fetchClosing fetches the closing with all private strands: those saved in this wallet, and those that the source reveals to the
-// holder. A strand omitted from the arrival never reaches the destination, so a temporary error aborts the attempt.
+// fetchClosing fetches the passport's Closing with all private strands: those saved in this wallet, and those that the source
+// reveals to the holder. A temporary error aborts the attempt, because a strand that is omitted here would never reach the
+// destination.
 func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	fetch := func(q proof.Query) (*proof.Bundle, []byte, error) { return m.Source.Bundle(ctx, m.ID, q, true) }
 	bare, err := FetchClosing(nil, fetch)
@@ -71,7 +72,7 @@ func (m *mover) chooseBeforeTransfer(ctx context.Context, history *registry.Repl
 	return m.choose(accepted)
 }
 
-// acceptedIn returns the IDs of the private strands for which the closing includes a provider's statement.
+// acceptedIn returns the IDs of the private strands for which the Closing includes a provider's statement.
 func (m *mover) acceptedIn(closing Closing) (ids []string) {
 	for _, d := range m.privateStrands {
 		if slices.ContainsFunc(closing.Bundle.Strands, func(p proof.Placement) bool { return p.Disclosure == d.Text && p.Last != nil }) {

@@ -85,7 +85,7 @@ func (w *Wallet) Move(ctx context.Context, move Move) (_ client.Result, err erro
 	return result, nil
 }
 
-// leave signs the transfer if necessary, and waits for the source to close the passport.
+// The method leave signs the transfer if necessary, and waits for the source to close the passport.
 func (m *mover) leave(ctx context.Context, from registry.Country) error {
 	signed := false
 	waiting := false
@@ -138,7 +138,8 @@ func (m *mover) leave(ctx context.Context, from registry.Country) error {
 	}
 }
 
-// arrive submits the passport to the destination, unless it is already there. It returns the signed arrival statement.
+// The method arrive submits the passport to the destination, unless the passport is already there. It returns the signed arrival
+// statement.
 func (m *mover) arrive(ctx context.Context, from registry.Country) (string, error) {
 	closing, err := m.fetchClosing(ctx)
 	if err == nil {
@@ -164,7 +165,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 	return arrival, nil
 }
 
-// bring submits the arrival. It also succeeds if an earlier run or another device has already done so.
+// The method bring submits the arrival statement. It also succeeds if an earlier run or another device has already done so.
 func (m *mover) bring(ctx context.Context, closing Closing, arrival string) error {
 	_, logged, err := m.fetchOpening(ctx, m.Destination, m.ID)
 	if err != nil {

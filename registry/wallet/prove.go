@@ -23,8 +23,8 @@ type Proved struct {
 	Kept   Kept // the wallet's saved state before this proof
 	News   News
 
-	// Loss is set if a restore of the registry has lost changes that the field Kept records. Until those changes are signed
-	// again, Prove also returns an error.
+	// Loss is set if a restore of the registry has lost changes that are recorded in the field Kept. Until those changes are
+	// signed again, Prove also returns an error.
 	Loss *Loss
 
 	// Untimely is set if the proof is too old or too new according to this machine's clock. Accept and KeepKnown reject such a
@@ -168,7 +168,7 @@ func (w *Wallet) fetchProof(ctx context.Context, c *client.Client, id registry.I
 	return t, nil
 }
 
-// review compares a verified proof with the saved one, and sets its News and Loss.
+// The method review compares a verified proof with the saved one, and sets the result's News and Loss.
 func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t Proved) (_ Proved, err error) {
 	if to := t.Bundle.Record.To; to != "" {
 		return t, errtag.Emigrated.Wrap(&registry.Error{Kind: registry.Misdirected, Country: to,

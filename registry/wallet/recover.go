@@ -30,8 +30,8 @@ func Recover(history *registry.Replay, firstToUndo registry.OpID) (*Draft, error
 		"or can no longer be undone", firstToUndo)
 }
 
-// RestoredSigners looks at the keys that signed the operations that the recovery undoes, and returns those that its record still lists as
-// rotation keys. If such a key was stolen and stays in the record, the thief can change the record again.
+// RestoredSigners returns the keys that signed the operations being undone, if the recovery's record still lists them as rotation
+// keys. If such a key was stolen and stays in the record, the thief can change the record again.
 func RestoredSigners(history *registry.Replay, recovery *Draft) (signers []jws.Multikey) {
 	undone := false
 	for _, s := range history.Lineage().Stack {

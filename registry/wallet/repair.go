@@ -139,10 +139,10 @@ func (l *Loss) firstUnwanted(key jws.Signer, now time.Time) (registry.OpID, erro
 	return "", err
 }
 
-// wanted returns the record that the repair should produce. Normally that is the saved record. But the owner may have signed
-// since the restore, for example to recover with new keys. In that case, the method starts from the current record, and applies
-// the lost operations' key removals and strand changes. The key that signed the recovery is never removed, because it may be the
-// only recovery sheet.
+// The method wanted returns the record that the repair should produce. Normally that is the saved record. But the owner may have
+// signed since the restore, for example to recover with new keys. In that case, the method starts from the current record, and
+// applies the lost operations' key removals and strand changes. The key that signed the recovery is never removed, because it may
+// be the only recovery sheet.
 func (l *Loss) wanted() *registry.Record {
 	kept := l.Before.InForce()
 	if !l.ownerHasSigned() {
@@ -170,7 +170,7 @@ func (l *Loss) wanted() *registry.Record {
 	return r
 }
 
-// end returns a draft that repeats a lost deactivation or move, or nil if none is needed.
+// The method end returns a draft that repeats a lost deactivation or move, or nil if none is needed.
 func (l *Loss) end() *Draft {
 	before := l.Before.Lineage()
 	switch now := l.Now.Lineage(); {
@@ -184,7 +184,7 @@ func (l *Loss) end() *Draft {
 	return nil
 }
 
-// disclosures returns the disclosures of the known strands among digests. The remaining digests are decoys.
+// The method disclosures returns the disclosures of the known strands among the given digests. The remaining digests are decoys.
 func (l *Loss) disclosures(digests []registry.Digest) (found []registry.Disclosure) {
 	for _, digest := range digests {
 		if i := slices.IndexFunc(l.strands, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 {
@@ -200,7 +200,7 @@ func listsKey(r *registry.Record, key jws.Multikey) bool {
 	return slices.ContainsFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 }
 
-// without returns the elements of the first slice that the second slice lacks.
+// The function "without" returns the elements of the first slice that the second slice lacks.
 func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }

@@ -161,9 +161,9 @@ func (w *Wallet) keepStrands(l Letter) error {
 	return nil
 }
 
-// later returns a Unix time after iat, and waits up to a second for the clock to reach that time. With a later iat, a re-signed
-// object differs from the original. Without the wait, a statement could be dated in the future, and the registry would then
-// reject the next statement as older.
+// The method later returns a Unix time after iat, and waits up to a second for the clock to reach that time. With a later iat, a
+// re-signed object differs from the original. Without the wait, a statement could be dated in the future, and the registry would
+// then reject the next statement as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
 		timeutil.Sleep(ctx, min(ahead, time.Second))

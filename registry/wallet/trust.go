@@ -86,7 +86,7 @@ func (t Trusted) hasLogOf(country registry.Country) bool {
 	return slices.ContainsFunc(t.Logs(), func(l proof.Log) bool { return l.Country == country })
 }
 
-// demanded returns the trust file that the owner has configured for all records, or ErrNoTrust.
+// The method demanded returns the trust file that the owner has configured for all records, or ErrNoTrust.
 func (w *Wallet) demanded(ctx context.Context, b *proof.Bundle) (Trusted, error) {
 	if w.Trust != nil {
 		if t, err := w.Trust(ctx, b); !errors.Is(err, ErrNoTrust) {
@@ -103,7 +103,7 @@ func (w *Wallet) demanded(ctx context.Context, b *proof.Bundle) (Trusted, error)
 	return t, err
 }
 
-// pinned returns the trust file that was saved with a record's proof.
+// The method pinned returns the trust file that was saved with a record's proof.
 func (d Dir) pinned(id registry.ID) (Trusted, error) {
 	if d == "" {
 		return Trusted{}, fs.ErrNotExist

@@ -96,8 +96,8 @@ func (inv *StrandInventory) PreviewEffects(planned registry.Content, strands ...
 	return inv.effects(inv.History.InForce(), planned, inv.RegistryHasAllKnownStrands())
 }
 
-// effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests in that
-// record are decoys.
+// The method effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests
+// in that record are decoys.
 func (inv *StrandInventory) effects(before *registry.Record, op registry.Content, complete bool) (e OperationEffects) {
 	l := inv.History.Lineage()
 	switch op.Act {
@@ -137,7 +137,7 @@ func (inv *StrandInventory) country(c registry.Country) string {
 	return string(c)
 }
 
-// without returns the elements of the first slice that the second slice lacks.
+// The function "without" returns the elements of the first slice that the second slice lacks.
 func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }
@@ -158,8 +158,8 @@ func (e *OperationEffects) rotation(before, after []jws.Multikey) {
 	}
 }
 
-// listed adds the effects of changes to a record's listed keys. The "stolen" parameter holds the keys that the new record
-// declares stolen.
+// The method listed adds the effects of changes to a record's listed keys. The "stolen" parameter holds the keys that the new
+// record declares stolen.
 func (e *OperationEffects) listed(previous, next *registry.Record, stolen []jws.Multikey) {
 	before := previous.Keys
 	after := next.Keys
@@ -254,7 +254,7 @@ func describe(s registry.Strand) string {
 	return strings.Join(parts, "; ")
 }
 
-// terms formats vocabulary terms as a list of their short names.
+// The function terms formats vocabulary terms as a list of their short names.
 func terms(list []string) string {
 	return strings.NewReplacer(dpv.PersonalDataPrefix, "", dpv.PurposePrefix, "").Replace(joined(list))
 }

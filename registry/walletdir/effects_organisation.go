@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// thefts returns the keys that op lists as stolen. An organisation declares a theft by backdating a key's retirement, so that the
-// retirement time precedes the operation's iat. Later operations repeat the retirement time. Only the iat of the first operation
-// that lists the retirement is therefore compared.
+// The method thefts returns the keys that op lists as stolen. An organisation declares a theft by backdating a key's retirement,
+// so that the retirement time precedes the operation's iat. Later operations repeat the retirement time. The method therefore
+// compares that time only with the iat of the first operation that lists the retirement.
 func (inv *StrandInventory) thefts(op registry.Content) (stolen []jws.Multikey) {
 	if op.Record.Kind != registry.Organisation {
 		return nil
@@ -44,8 +44,8 @@ func hasRetirement(r *registry.Record, k registry.Key) bool {
 	})
 }
 
-// voided describes what the theft of a key invalidates. The "since" parameter is the Unix time of the theft, or 0 if that is
-// unknown.
+// The function voided describes what the theft of a key invalidates. The "since" parameter is the Unix time of the theft, or 0 if
+// that is unknown.
 func voided(r *registry.Record, since int64) string {
 	text := "this invalidates everything it has ever signed"
 	if since > 0 {

@@ -26,7 +26,8 @@ type StrandInventory struct {
 
 	dir     wallet.Dir
 	strands map[registry.Digest]registry.Disclosure
-	// stated holds the strands that the registry returned to the holder. It is nil until FetchPrivateStrands has succeeded.
+	// The field "stated" holds the strands that the registry returned to the holder. It is nil until FetchPrivateStrands has
+	// succeeded.
 	stated map[registry.Digest]wire.Strand
 
 	upperCase bool // the effects show country codes in upper case
@@ -76,7 +77,7 @@ func (inv *StrandInventory) FetchPrivateStrands(ctx context.Context, c *client.C
 	return nil
 }
 
-// signed reports whether any operation has listed a digest.
+// The method signed reports whether any operation has listed a digest.
 func (inv *StrandInventory) signed(digest registry.Digest) bool {
 	return slices.ContainsFunc(RecordsFromOperations(inv.History.Operations()),
 		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })

@@ -147,9 +147,9 @@ func (m RecordMonitor) notify(s *checkState, n HolderNotice) error {
 	return nil
 }
 
-// update loads the state, passes it to the "change" function, and saves the result. A file error must not suppress notices, so
-// update calls the function even if the state cannot be loaded. The function then gets an empty state, and its "remembers"
-// argument is false.
+// The method update loads the state, passes it to the function "change", and saves the result. A file error must not suppress
+// notices, so that function is called even if the state cannot be loaded. The function then gets an empty state, and its
+// "remembers" argument is false.
 func (m RecordMonitor) update(change func(s *checkState, remembers bool) error) error {
 	path := FilePath(m.Dir, "checks", string(m.Record.Create())+".json")
 	s := checkState{V: FileFormatVersion}

@@ -44,7 +44,7 @@ func ReadJSONStreaming(path string, target any, versionField *int) error {
 	if err == nil && *versionField == FileFormatVersion {
 		return nil
 	}
-	if cause := ReadJSON(path, new(struct{})); cause != nil || err == nil { // ReadJSON explains a file from a newer release
+	if cause := ReadJSON(path, new(struct{})); cause != nil || err == nil { // if the file is from a newer release, ReadJSON's error says so
 		return cause
 	}
 	return DamagedFileError(path, err)

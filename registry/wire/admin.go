@@ -153,7 +153,7 @@ type NodeStatus struct {
 	Applied  uint64 `json:"applied"`  // index of the last entry that the member has applied
 	Durable  uint64 `json:"durable"`  // index of the last entry that is durable in the member's state
 	Last     uint64 `json:"last"`     // index of the last entry in the member's Raft log
-	LastTerm uint64 `json:"lastTerm"` // term of that entry; a Raft log with a higher term is newer
+	LastTerm uint64 `json:"lastTerm"` // term of the last entry; a Raft log with a higher term is newer
 	Lag      uint64 `json:"lag"`      // entries between the leader's commit index and Applied
 
 	// ClockOffset is how far the member's clock is ahead of the leader's, in milliseconds.
@@ -170,7 +170,7 @@ type NodeStatus struct {
 	Lacks HealthFault `json:"lacks,omitzero"`
 
 	MaxClusterVersion uint32 `json:"maxLevel"` // highest cluster version that the member's release supports
-	Version           string `json:"version"`  // version of its software
+	Version           string `json:"version"`  // version of the member's software
 	Healthy           bool   `json:"healthy"`  // the member is caught up, has no faults, and recently contacted a leader
 
 	// Release is the member's release number, such as 0.22.0. It is a separate field because Version lacks that number in a build

@@ -31,7 +31,8 @@ func CursorAt(timelineNumber, positionOrIndex uint64) Cursor {
 // Number returns the position or index that c refers to, or 0 for the zero Cursor.
 func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 
-// Before reports whether c is earlier than other. It compares the timeline numbers first, and then the positions or indexes.
+// Before reports whether c is earlier than the other cursor. It compares the timeline numbers first, and then the positions or
+// indexes.
 func (c Cursor) Before(other Cursor) bool {
 	if c.Epoch != other.Epoch {
 		return c.Epoch < other.Epoch

@@ -11,13 +11,13 @@ import (
 // The paths of the public API, except the paths for writes, which are in Submissions.
 const (
 	PathIdentifiers   = "/1.0/identifiers/" // W3C DID Resolution; a DID follows
-	PathRecords       = "/v1/records/"      // + DID
+	PathRecords       = "/v1/records/"      // a DID follows
 	SuffixOperations  = "/operations"       // a record's history
 	SuffixJWKS        = "/jwks"             // a record's currently valid signing keys, as a JWK Set
 	SuffixPrivate     = "/private"          // all of a record's strands; the request is a registry.Ask
-	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
+	PathSubjects      = "/v1/subjects/"     // 64 hexadecimal digits and SuffixBundle follow
 	SuffixBundle      = "/bundle"           // the proof of a record or a subject
-	PathZone          = "/zone/"            // + the name of a file of the root zone
+	PathZone          = "/zone/"            // the name of a root zone file follows
 	PathCheckpoint    = "/checkpoint"
 	PathTiles         = "/tile/" // a level and an index follow, as in C2SP tlog-tiles
 	PathResolve       = "/v1/resolve"
@@ -102,12 +102,12 @@ const (
 	ParamFollow     = "follow"      // for events: true (default) or false
 	ParamWait       = "wait"        // for a resolver's changes: true (default) or false
 	ParamSeals      = "seals"       // for events: true or false (default)
-	ParamSealed     = "sealed"      // for writes and bundles: true waits until the write is published
+	ParamSealed     = "sealed"      // for writes and bundles: if true, wait until the write is published
 	ParamFrom       = "from"        // for bundles: proof.Query.From
 	ParamPolicyFrom = "policy_from" // for bundles: proof.Query.PolicyFrom
 	ParamVersion    = "versionId"   // for bundles: proof.Query.Version
 	ParamEpoch      = "epoch"       // for tiles: the timeline number, so that caches do not mix logs across a restore
-	ParamPending    = "pending"     // for tiles: true includes unpublished entries that a seal covers
+	ParamPending    = "pending"     // for tiles: if true, include unpublished entries that a seal covers
 	ParamHint       = "hint"        // for a resolver: the country that the client expects to host the passport
 	ParamAccredited = "accredited"  // for a JWK Set: a role in which the organisation must be active
 	ParamRole       = "role"
@@ -199,7 +199,7 @@ type OrganisationQuery struct {
 	Status registry.OrgStatus
 	ByName bool   // sort by name; ignored if Domain or LEI is set
 	After  string // OrganisationPage.Next of the previous page
-	Limit  int    // 0: DefaultPage
+	Limit  int    // 0 means DefaultPage
 }
 
 // Path returns the path of the organisations that q selects.

@@ -24,8 +24,8 @@ const ProblemBase = "https://dcann.org/problems/"
 // path that does not exist.
 const TypeBlank = "about:blank"
 
-// kinds is the only table of error kinds and their HTTP statuses. It is used in both directions.
-// To map a status to a kind, the first matching row wins.
+// The variable kinds is the only table of error kinds and their HTTP statuses. It is used in both directions. To map a status to
+// a kind, the first matching row wins.
 var kinds = []struct {
 	kind   registry.Kind
 	status int
@@ -60,8 +60,8 @@ func StatusOf(k registry.Kind) int {
 }
 
 // KindOfStatus derives an error kind from the status of a response that names no kind. Such a response may come from a proxy or
-// from the wrong web server. A 404 from either says nothing about a record. The result is therefore never a kind that implies a
-// registry's decision, such as NotFound.
+// from the wrong web server. A 404 from such a server says nothing about a record. The result is therefore never a kind that
+// implies a registry's decision, such as NotFound.
 func KindOfStatus(httpStatus int) registry.Kind {
 	switch {
 	case httpStatus == http.StatusTooManyRequests:

@@ -225,8 +225,8 @@ type Limits struct {
 	BatchOperations   int `json:"batchOperations"`
 	BatchBytes        int `json:"batchBytes"`
 	Page              int `json:"page"`
-	RequestsPerSecond int `json:"requestsPerSecond"` // per address; 0: not limited
-	CreationsPerHour  int `json:"creationsPerHour"`  // per address; 0: not limited
+	RequestsPerSecond int `json:"requestsPerSecond"` // per address; 0 means no limit
+	CreationsPerHour  int `json:"creationsPerHour"`  // per address; 0 means no limit
 	StreamsAtATime    int `json:"streamsAtATime"`    // concurrent event streams per address
 	BatchesAtATime    int `json:"batchesAtATime"`    // concurrent operation batches per address
 	ResolvesAtATime   int `json:"resolvesAtATime"`   // concurrent identifier batches per address

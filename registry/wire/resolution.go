@@ -68,7 +68,7 @@ type Dereferencing struct {
 
 // ResolutionError is the error in the metadata of a resolution that failed.
 type ResolutionError struct {
-	Type   string `json:"type"` // ResolutionBase + the code
+	Type   string `json:"type"` // ResolutionBase, followed by the code
 	Title  string `json:"title"`
 	Detail string `json:"detail,omitzero"`
 }

@@ -37,14 +37,14 @@ func (t *Time) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// AppendTime appends timestamp in the format of Time.
+// AppendTime appends the timestamp to dst, in the format of Time.
 func AppendTime(dst []byte, timestamp registry.Millis) []byte {
 	dst = appendSeconds(dst, timestamp)
 	ms := timestamp.Time().Nanosecond() / 1e6
 	return append(dst, '.', byte('0'+ms/100), byte('0'+ms/10%10), byte('0'+ms%10), 'Z')
 }
 
-// AppendSeconds appends timestamp in SecondsLayout, truncated to the second.
+// AppendSeconds appends the timestamp to dst in SecondsLayout, truncated to the second.
 func AppendSeconds(dst []byte, timestamp registry.Millis) []byte {
 	return append(appendSeconds(dst, timestamp), 'Z')
 }

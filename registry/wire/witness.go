@@ -20,7 +20,7 @@ const (
 	TypeLogSize       = "text/x.tlog.size" // media type of the response with status 409
 
 	maxProofHashes   = 63                         // hashes in a consistency proof
-	MaxAddCheckpoint = proof.MaxCheckpoint + 4096 // bytes
+	MaxAddCheckpoint = proof.MaxCheckpoint + 4096 // in bytes
 )
 
 // OriginHash returns a log's name in a witness's URLs: the SHA-256 of its origin, in hexadecimal.
