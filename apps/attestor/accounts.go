@@ -64,9 +64,9 @@ func keyOf(account string) []byte {
 	return sum[:]
 }
 
-// link durably stores the link "want" for an account. If the account has an unexpired link to another passport, nothing is
-// stored, and that existing link is returned. To replace a link to a deactivated passport, the caller passes that passport's ID
-// as "gone".
+// The method link durably stores the link "want" for an account. If the account already has an unexpired link to another
+// passport, the method stores nothing and returns the existing link. To replace a link to a deactivated passport, the caller
+// passes that passport's ID as "gone".
 func (a *AccountLinkStore) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)

@@ -69,9 +69,9 @@ func isFalse(flag any) bool { return flag == false || flag == "false" }
 // hasFlag reports whether OpenID Connect defines NAME_verified for a claim.
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
-// renamed converts the identity provider's claim names to the attestor's, and omits the claims that are marked as unverified.
-// With RequireVerified, it also omits a phone number or e-mail address that has no NAME_verified flag. The result "unflagged"
-// lists the claims that were omitted for lack of a flag.
+// The method renamed converts the identity provider's claim names to the attestor's, and omits the claims that are marked as
+// unverified. With RequireVerified, it also omits a phone number or e-mail address that has no NAME_verified flag. The result
+// "unflagged" lists the claims that were omitted for lack of a flag.
 func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged []string) {
 	ours = maps.Clone(theirs)
 	for name, their := range l.Names {

@@ -147,7 +147,7 @@ type fixture struct {
 	result   atomic.Value // the last result passed to Config.OnLogin
 }
 
-// newFixture starts an attestor. It applies changes to the attestor's Config before the first request to the provider.
+// newFixture starts an attestor. The functions in "changes" edit the attestor's Config before the first request to the provider.
 func newFixture(t *testing.T, changes ...func(*attestor.Config)) *fixture {
 	t.Parallel()
 	s := &fixture{World: gatetest.New(t), t: t, file: filepath.Join(t.TempDir(), "accounts.db")}
@@ -226,7 +226,7 @@ func (s *fixture) finalRedirect(address string) string {
 
 func query(address string) url.Values { return rogue.Must(url.Parse(address)).Query() }
 
-// link runs a whole login for a passport, and returns the attestation.
+// The method link runs a whole login for a passport, and returns the attestation.
 func (s *fixture) link(p gatetest.Passport) (*grant.Attestation, error) {
 	l := s.client.BeginLogin(p.ID, grant.LinkMobile, walletURL)
 	return l.Finish(s.t.Context(), query(s.finalRedirect(l.URL)), p.Auth)

@@ -77,8 +77,8 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
-// complete checks the remaining parameters, and sets p.Passport and p.Kind. The caller has already checked redirect_uri and
-// state, so the caller can safely send a refusal to the wallet in a redirect.
+// The method complete validates the remaining parameters, and sets p.Passport and p.Kind. The caller has already checked
+// redirect_uri and state, so the caller can safely send a refusal to the wallet in a redirect.
 func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	passport, badID := registry.ParseID(q.Get("client_id"))
 	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })
@@ -209,7 +209,7 @@ func (a *Attestor) claimsOf(user *person, kind grant.LinkKind) (map[string]any, 
 	return nil, refuse("invalid_scope", "your account has nothing to confirm for a link of the kind %s", kind)
 }
 
-// back redirects the browser to the wallet, with a code or an error.
+// The method back redirects the browser to the wallet, with a code or an error.
 func (a *Attestor) back(w http.ResponseWriter, r *http.Request, p pending, code string, no *refusal) {
 	answer := url.Values{"state": {p.State}, "iss": {a.state.Load().origin + attest.PathIssuer}}
 	if no != nil {

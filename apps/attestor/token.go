@@ -94,7 +94,8 @@ func (c *codes) settle(code string, err error) {
 	delete(c.byCode, code)
 }
 
-// use records a verified assertion, and reports whether it is new. Call use only after take has succeeded.
+// The method use records a verified assertion, and reports whether the assertion is new. Call it only after codes.take has
+// succeeded.
 func (c *codes) use(a *grant.Assertion) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +113,7 @@ func (c *codes) sweep(now time.Time) {
 	maps.DeleteFunc(c.assertions, func(_ string, until time.Time) bool { return now.After(until) })
 }
 
-// token exchanges a code for an attestation.
+// The handler token exchanges a code for an attestation.
 func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	r.Body = http.MaxBytesReader(w, r.Body, 2*grant.MaxText)
 	attestation, err := a.redeem(r)
@@ -211,8 +212,8 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 	return nil
 }
 
-// link links the account to a passport. It fails if the account is already linked to another passport, unless that passport is
-// deactivated and the deactivation is final.
+// The method link connects the account to a passport. It fails if the account is already linked to another passport, unless that
+// passport is deactivated and the deactivation is final.
 func (a *Attestor) link(ctx context.Context, account string, want AccountLink) error {
 	other, err := a.Accounts.link(account, want, "", a.Now())
 	if err != nil || other.Passport == "" {

@@ -132,7 +132,7 @@ func ValidateListing(l grant.Listing, q *compare.Questions) error {
 	return err
 }
 
-// complete fills in the listing's fields that derive from the questions and the coalition's accredited domain.
+// The function complete fills in the listing's fields that derive from the questions and the coalition's accredited domain.
 func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listing {
 	l.ID = q.ID
 	l.Title = q.Texts["en"]["title"]
@@ -186,15 +186,15 @@ func (c *Coalition) Status() Status {
 	return s
 }
 
-// note updates the status. Copies of the status share its maps and its Count, so the callback must replace those values rather
-// than modify them.
+// The method note updates the status. Copies of the status share its maps and its Count, so the callback must replace those
+// values rather than modify them.
 func (c *Coalition) note(change func(*Status)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	change(&c.status)
 }
 
-// exclusively runs the given function while no other poll or count runs.
+// The method exclusively calls the given function while no other poll or count runs.
 func (c *Coalition) exclusively(ctx context.Context, do func() error) error {
 	select {
 	case c.work <- struct{}{}:

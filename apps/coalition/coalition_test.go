@@ -282,7 +282,7 @@ func TestPeriodIsNeverPublishedTwice(t *testing.T) {
 // crashingRows simulates a crash just before or just after a commit. All later updates fail.
 type crashingRows struct {
 	storage.Rows
-	// left is the number of crash points to pass before crashing. Each commit has two crash points.
+	// The field "left" is the number of crash points to pass before crashing. Each commit has two crash points.
 	left    *int
 	observe func() // called at each crash point
 	ended   bool

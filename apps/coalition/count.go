@@ -49,7 +49,8 @@ const (
 
 // reading is the result of reading one member's answer.
 type reading struct {
-	// The from field is the stored grant. The at field is that grant's last successor, or equals from if there is no successor.
+	// The field "from" is the stored grant. The field "at" is its last successor, or the stored grant itself if it has no
+	// successor.
 	from, at member
 	outcome  GrantOutcome
 	passport registry.ID
@@ -132,7 +133,8 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	return unread
 }
 
-// read follows a grant to its last successor, and reads the answer. Each successor is verified like a new member's grant.
+// The method read follows a grant to its last successor, and then fetches the answer. Each successor is verified like a new
+// member's grant.
 func (c *Coalition) read(ctx context.Context, r *reading) GrantOutcome {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -259,7 +261,7 @@ func (c *Coalition) applyAll(ctx context.Context, all map[registry.ID][]change) 
 	return nil
 }
 
-// tally counts each passport in at most one cell, using its newest grant with a valid answer.
+// The method tally counts each passport in at most one cell. It uses the passport's newest grant that has a valid answer.
 func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64, outcomes map[GrantOutcome]int) {
 	slices.SortFunc(all, func(a, b reading) int {
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))

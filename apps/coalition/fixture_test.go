@@ -115,7 +115,7 @@ func (s *fixture) request() *grant.Request {
 	return rogue.Must(grant.ParseOffer(string(bytes.TrimSpace(s.get(grant.PathOffers).Body.Bytes())))).Request()
 }
 
-// answer returns an answer file. age and value are indexes of ranges in the questions.
+// The function answer returns an answer file. Its parameters are indexes of the age and value ranges in the questions.
 func answer(age, value int) string {
 	served := rogue.Must(rogue.Must(compare.ParseQuestions([]byte(questions))).CanonicalJSON())
 	return string(rogue.Must(compare.ParseQuestions(served)).EncodeAnswer(compare.Answer{"age": age, "value": value}))

@@ -50,7 +50,7 @@ func (m *markerFile) write(path string) error {
 	return durable.Replace(path, text, 0o600)
 }
 
-// serve records a stored table's period in the marker file, and then makes the table public.
+// The method serve records a stored table's period in the marker file, and then makes the table public.
 func (c *Coalition) serve(r *release) error {
 	if m := *c.marker.Load(); r.End.After(m.End) {
 		m.Period = r.Period

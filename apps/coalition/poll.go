@@ -24,13 +24,13 @@ const (
 
 type pollResult struct {
 	revoked map[member]bool
-	// away is the number of gates that were not polled completely. It includes gates that have no known members.
+	// The field "away" is the number of gates that were not polled completely. It includes gates that have no known members.
 	away     int
 	unlisted error         // the error from listing the providers, if the list is incomplete
 	crowded  []registry.ID // gates at which a grant was dropped because of MaxMembers
 }
 
-// poll reads the new receipts from all gates. It learns who has joined, left, renewed or moved, even if the
+// The method poll reads the new receipts from all gates. The receipts show who has joined, left, renewed or moved, even if the
 // holder's browser never returned to the coalition.
 func (c *Coalition) poll(ctx context.Context) (pollResult, error) {
 	n := pollResult{revoked: map[member]bool{}}

@@ -131,9 +131,9 @@ func (c *Coalition) PublishTableNow(ctx context.Context, allowPartial bool) (tal
 	return tally, err
 }
 
-// next returns the period to publish next. That period always starts after the last published one, even if the clock is wrong or
-// the length of periods has changed. If several periods have ended, next returns the latest. The earlier ones are skipped,
-// because only the members' current answers can be read.
+// The method next returns the period that is to be published. That period always starts after the last published one, even if the
+// clock is wrong or the length of periods has changed. If several periods have ended, the method returns the latest. The earlier
+// ones are skipped, because only the members' current answers can be read.
 func (c *Coalition) next() compare.CalendarPeriod {
 	q := c.Questions
 	p := q.PeriodAt(c.founded)
@@ -180,10 +180,10 @@ func tooManyMembersError(period compare.CalendarPeriod) error {
 		period.Name)
 }
 
-// publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll.
+// The method publish counts the answers, adds noise, and stores the table. n is the result of the preceding poll.
 //
-// Members see every count in their access logs, so publish does not start a count that is certain to fail. A gate with too many
-// members does not prevent a count, because counting removes ended grants and may bring that gate under the limit.
+// Members see every count in their access logs, so the method does not start a count that is certain to fail. A gate with too
+// many members does not prevent a count, because counting removes ended grants and may bring that gate under the limit.
 func (c *Coalition) publish(ctx context.Context, period compare.CalendarPeriod, n pollResult, may omissions) (*TallyResult, error) {
 	if !may.away {
 		if err := checkComplete(period, n, 0); err != nil {
@@ -264,8 +264,8 @@ func (c *Coalition) releaseTable(ctx context.Context, period compare.CalendarPer
 	return c.serve(&r)
 }
 
-// load reads the newest table from the store. The table in memory can be out of date, because a commit that returned an
-// error may still have stored a table.
+// The method load reads the newest table from the store. The table in memory can be out of date, because a commit that returned
+// an error may still have stored a table.
 func (c *Coalition) load(ctx context.Context) error {
 	return c.Rows.View(ctx, func(rows storage.Reader) error {
 		var r release

@@ -66,7 +66,7 @@ type change struct {
 
 type store struct{ rows storage.Rows }
 
-// open checks the store's format and owner, or initializes a new store. It returns the store's creation time.
+// The method open verifies the store's format and owner, or initializes a new store. It returns the store's creation time.
 func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Time, error) {
 	h := head{format, id, now}
 	found := false
@@ -89,8 +89,8 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	return h.Founded, err
 }
 
-// release stores the table of the period that begins at the given start time. It returns an error if that period overlaps the
-// previous table's period.
+// The method release saves the table of the period that begins at the given start time. It returns an error if that period
+// overlaps the previous table's period.
 //
 // A crash cannot produce two tables for one period: only this commit saves the counts, and the coalition serves them only after
 // the commit.
@@ -147,7 +147,7 @@ func (s store) rewind(ctx context.Context, provider registry.ID, limit int) (*st
 	})
 }
 
-// has reports whether the store lists m.
+// The method "has" reports whether the store lists m.
 func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
 		found, err = storage.GetJSON(r, m.key(), new(int64))
@@ -159,8 +159,8 @@ func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 // errCrowded means that a gate has more grants than MaxMembers.
 var errCrowded = errors.New("the vault has more members than --max-members allows")
 
-// apply adds and removes members of one gate, and saves the cursor unless it is empty. If an addition would raise the member
-// count above the limit, apply drops that addition, applies the other changes, and returns errCrowded.
+// The method apply adds and removes members of one gate, and saves the cursor unless it is empty. If an addition would raise the
+// member count above the limit, the method drops that addition, makes the other changes, and returns errCrowded.
 func (s store) apply(ctx context.Context, provider registry.ID, changes []change, cursor string, limit int, now time.Time) error {
 	var crowded error
 	err := s.rows.Update(ctx, func(t storage.Tx) error {

@@ -25,7 +25,8 @@ const (
 const (
 	keyFormat    = "connector" // a non-empty store cannot be opened without this row
 	keyRestoring = "restoring" // this row replaces the keyFormat row while a restore is unfinished
-	// leases is the key prefix of the leases. Backups omit these rows, because leases belong to running connectors.
+	// The constant "leases" is the key prefix of the lease rows. Backups omit these rows, because leases belong to running
+	// connectors.
 	leases = "lease/"
 	// customerRows is the key prefix of the customers. Each customer has one row per application.
 	customerRows = "customer/"

@@ -40,7 +40,7 @@ func (c *Connector) Checks() readiness.CheckList {
 	}
 }
 
-// health checks the store and the company's record in the background.
+// The type health runs background checks of the store and of the company's record.
 type health struct {
 	config Config
 	last   atomic.Pointer[healthResult]
@@ -72,7 +72,7 @@ func (h *health) store(ctx context.Context) (warnings []string, _ error) {
 	return nil, err
 }
 
-// record returns the reason why the company cannot request sign-ins, or "".
+// The method record returns the reason why the company cannot request sign-ins, or "".
 func (h *health) record(ctx context.Context) string {
 	ctx, cancel := context.WithTimeout(ctx, 2*healthEvery)
 	defer cancel()

@@ -37,8 +37,8 @@ import (
 
 var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKilledConnectorLosesNoCustomerOrEvent kills")
 
-// personalRecords maps each shape to a customer's record. secrets lists substrings of those records that must not appear in any
-// of a connector's files.
+// personalRecords maps each shape to a customer's record. The variable "secrets" holds substrings of those records that must not
+// appear in any of a connector's files.
 var (
 	personalRecords = map[string]string{
 		"name":    `{"id":"n","name":"Ada Quillfeather"}`,
@@ -132,7 +132,7 @@ type holder struct {
 	events []customers.EventType // the events that the application must receive
 }
 
-// request builds a request with a form body. The header arguments alternate between names and values.
+// The function request builds an HTTP request with a form body. The header arguments alternate between names and values.
 func request(method, address, path, body string, header ...string) *http.Request {
 	r := rogue.Must(http.NewRequest(method, "http://"+address+path, strings.NewReader(body)))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
@@ -193,7 +193,7 @@ func (s *fixture) logIn(h *holder) {
 	}
 }
 
-// code runs a login, and returns its authorization code, or "" if a kill interrupted it.
+// The method code performs a login, and returns its authorization code, or "" if a kill interrupted the login.
 func (s *fixture) code(h *holder, begin, end *process) string {
 	jar := rogue.Must(cookiejar.New(nil))
 	query := url.Values{
@@ -238,7 +238,7 @@ func (s *fixture) code(h *holder, begin, end *process) string {
 	return code
 }
 
-// approve stores the holder's records at the vault, and grants the request.
+// The method approve saves the holder's records at the vault, and grants the request.
 func (s *fixture) approve(h *holder, asked *grant.Request) {
 	var paths []string
 	for _, name := range asked.Shapes {

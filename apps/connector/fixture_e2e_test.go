@@ -150,7 +150,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 	return s
 }
 
-// notice passes a gate's notice on to the last connector.
+// The handler notice forwards a gate's notice to the last connector.
 func (s *fixture) notice(w http.ResponseWriter, r *http.Request) {
 	if s.loseNotices.Load() {
 		w.WriteHeader(http.StatusAccepted)
@@ -298,7 +298,7 @@ func (p *process) killAfter(d time.Duration) (wait func()) {
 	return func() { <-done }
 }
 
-// end stops the connector with a signal, if it is running.
+// The method end stops the connector with a signal, if the connector is running.
 func (p *process) end(signal os.Signal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -78,7 +78,7 @@ func SetLastBackupTime(ctx context.Context, store storage.Rows, backupTime time.
 	return timeline, row.lastBackup(), err
 }
 
-// note records a backup taken at t, and reports whether the row changed. A zero t changes nothing.
+// The method note records a backup taken at t, and reports whether the row changed. A zero t changes nothing.
 func (row *timelineRow) note(t time.Time) bool {
 	before := *row
 	if t.After(row.BackedUp) {

@@ -67,7 +67,7 @@ func (b *browser) fetch(ctx context.Context, url string, want int) (string, erro
 	return text, err
 }
 
-// await repeats fetch until it succeeds.
+// The method await repeats browser.fetch until that call succeeds.
 func (b *browser) await(ctx context.Context, url string, want int) (string, error) {
 	return retry.Do(ctx, polling, func() (string, error) { return b.fetch(ctx, url, want) })
 }
@@ -85,8 +85,8 @@ func (b *browser) awaitText(ctx context.Context, url string, texts ...string) (s
 	})
 }
 
-// visit loads a page of the shop with the given fetcher, and prints the page's first line. It fails unless that line ends in the
-// text given as "want".
+// The method visit loads a page of the shop with the given fetcher, and prints the page's first line. It fails unless that line
+// ends in the text given as "want".
 func (b *browser) visit(ctx context.Context, fetch fetcher, url string, status int, want string) error {
 	b.sh.print("$ curl -sb $jar " + url)
 	text, err := fetch(ctx, b.sh.expand(url), status)

@@ -68,8 +68,8 @@ func (c *customer) grantToShop(ctx context.Context) (_ *grant.Grant, err error) 
 	return grant.Parse(text)
 }
 
-// backdate signs a copy of g that expired 30 days before g was issued. A company's tests can use the copy to see how their
-// library reports an expired grant, without waiting for an expiry.
+// The method backdate returns a signed copy of g. The copy expired 30 days before g was issued. A company's tests can use the
+// copy to see how their library reports an expired grant, without waiting for an expiry.
 func (c *customer) backdate(g *grant.Grant) (*grant.Grant, error) {
 	file, _ := wallet.Dir(c.sh.path("customer")).KeyFile("grant")
 	key, err := wallet.ReadKey(file)

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/shape"
 )
 
-// orders generates a sample export of Alice's Amazon orders, and imports it.
+// The type orders generates a sample export of Alice's Amazon orders, and imports it.
 type orders struct {
 	sh        *shell
 	purchases []shop.Purchase // set by writeExport

@@ -83,8 +83,8 @@ func (h *handover) startWebsite() (stop func(), _ error) {
 	return serveOn(listener, website(http.Dir(h.sh.vars["www"]), app)), nil
 }
 
-// invite writes the settings for a new holder to a file, and prints the URLs to open. The settings point to a wallet in the
-// demo's directory, so that the user's real wallet is not touched.
+// The method invite writes the settings for a new holder to a file, and prints the URLs to open. The settings point to a wallet
+// in the demo's directory, so that the user's real wallet is not touched.
 func (h *handover) invite(file string) error {
 	h.sh.vars["resolver"] = urlOf(h.sh.vars["explorer"])
 	h.sh.vars["wallet_url"] = h.servers.walletURL()

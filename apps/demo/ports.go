@@ -13,7 +13,8 @@ const (
 	portCount = 12000
 )
 
-// reservations holds the sockets opened by reserve, so that the garbage collector does not close them.
+// The variable "reservations" holds the sockets that the function reserve has opened, so that the garbage collector does not
+// close them.
 var reservations sync.Map
 
 // freeAddresses returns n unused loopback addresses, which stay reserved until the process exits.
@@ -33,8 +34,8 @@ func freeAddresses(n int) (list []string, err error) {
 	return nil, fmt.Errorf("no free port between %d and %d in %d tries: %w", firstPort, firstPort+portCount, tries, err)
 }
 
-// reserve checks that a TCP address is free, and binds the UDP port with the same number as a lock. A server can still listen on
-// the TCP port. The lock keeps other demos from picking the address while that server is not running.
+// The function reserve checks that a TCP address is free, and binds the UDP port with the same number as a lock. A server can
+// still listen on the TCP port. The lock keeps other demos from picking the address while that server is not running.
 func reserve(address string) error {
 	socket, err := net.ListenPacket("udp", address)
 	if err != nil {

@@ -82,7 +82,7 @@ func (n *process) start() error {
 	return nil
 }
 
-// wait waits until the server has written its ready file, and sets n.url.
+// The method wait blocks until the server has written its ready file, and then sets n.url.
 func (n *process) wait(ctx context.Context) error {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -139,7 +139,7 @@ func (n *process) why() error {
 	return err
 }
 
-// signal sends a signal and waits for the process to exit. It kills the process if the timeout expires.
+// The method signal sends s to the process, and waits for the process to exit. It kills the process if the timeout expires.
 func (n *process) signal(s os.Signal, timeout time.Duration) {
 	if n.cmd == nil {
 		return

@@ -23,8 +23,8 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// servers starts the servers of a story: two registries under a root zone, two vaults, a shop, and others as the scenes need
-// them.
+// The type servers starts the processes that a story needs: two registries under a root zone, two vaults, a shop, and others as
+// the scenes need them.
 type servers struct {
 	sh      *shell
 	browser *browser // used to wait until a server responds
@@ -47,8 +47,8 @@ func (s *servers) nodesOf(country string) []*process {
 	})
 }
 
-// open starts both countries and the shop, and returns a function that stops all of the story's servers. The home registry gets
-// the given number of nodes.
+// The method open starts both countries and the shop, and returns a function that stops all of the story's servers. The home
+// registry gets the given number of nodes.
 func (s *servers) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
 	defer func() {
 		if err != nil {
@@ -189,8 +189,8 @@ func (s *servers) newFollower(name string, args ...string) *process {
 		args: slices.Concat(args, []string{"--zone", s.sh.vars["zone"], "--zone-root", s.sh.vars["root"]})}
 }
 
-// register creates and accredits an organisation. The value of "id" names the shell variable that receives the organisation's
-// DID. register returns once the registry can prove the accreditation.
+// The method register creates and accredits an organisation. The value of "id" names the shell variable that receives the
+// organisation's DID. The method returns once the registry can prove the accreditation.
 func (s *servers) register(ctx context.Context, id, name, country, flags string) (err error) {
 	at := " --registry $" + country + patiently
 	if err := s.sh.runAll(ctx, "key new --out $dir/"+id+".pem", "key new --out $dir/"+id+"-sign.pem"); err != nil {
@@ -247,7 +247,7 @@ func (s *servers) startVaults(ctx context.Context) error {
 	return nil
 }
 
-// localhost replaces 127.0.0.1 with localhost, the only form of a loopback address that a record may contain.
+// The function localhost replaces "127.0.0.1" with "localhost", the only form of a loopback address that a record may contain.
 func localhost(address string) string { return strings.Replace(address, "127.0.0.1", "localhost", 1) }
 
 // startShop registers the shop and serves its site in this process, until stop is called. It sets $shop and $site,

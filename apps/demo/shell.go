@@ -31,8 +31,8 @@ func (sh *shell) expand(text string) string {
 	return os.Expand(text, func(name string) string { return sh.vars[name] })
 }
 
-// run runs a dcann command line, and returns its output. Spaces separate the arguments. A variable such as $name expands to a
-// single argument. A final "> FILE" saves the output to that file.
+// The method run executes a dcann command line, and returns its output. Spaces separate the arguments. A variable such as $name
+// expands to a single argument. A final "> FILE" saves the output to that file.
 func (sh *shell) run(ctx context.Context, line string) (string, error) {
 	command, file, saved := strings.Cut(line, " > ")
 	args := strings.Fields(command)
@@ -65,7 +65,7 @@ func (sh *shell) alice(ctx context.Context, lines ...string) error {
 	return sh.tell(ctx, asAlice, lines...)
 }
 
-// tell prints commands, and runs them with the extra flags, which are not printed.
+// The method tell prints commands and runs them. It adds the given flags to each command, but does not print those flags.
 func (sh *shell) tell(ctx context.Context, flags string, lines ...string) error {
 	for _, line := range lines {
 		sh.print("$ dcann " + line)
@@ -76,7 +76,7 @@ func (sh *shell) tell(ctx context.Context, flags string, lines ...string) error 
 	return nil
 }
 
-// expect prints and runs one command, as sh.tell does. It also prints the output, which must contain the wanted text.
+// The method expect prints and runs one command, as sh.tell does. It also prints the output, which must contain the wanted text.
 func (sh *shell) expect(ctx context.Context, flags, line, want string) error {
 	sh.print("$ dcann " + line)
 	out, err := sh.run(ctx, line+flags)

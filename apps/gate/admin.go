@@ -156,9 +156,9 @@ func (g *Gate) MaintenanceBacklog(ctx context.Context) (MaintenanceBacklog, erro
 	return readBacklog(ctx, g.store)
 }
 
-// WriteBackup writes a consistent snapshot of all folders, grants and receipts, while the gate keeps serving. If withFiles is set and
-// the gate has no upstream, it includes the content of all files. A backup contains personal data, but none of the gate's
-// secrets. A damaged file does not stop a backup: Restored.Damaged counts such files.
+// WriteBackup writes a consistent snapshot of all folders, grants and receipts, while the gate keeps serving. If withFiles is set
+// and the gate has no upstream, the snapshot includes the content of all files. A backup contains personal data, but none of the
+// gate's secrets. A damaged file does not stop a backup: RestoreResult.Damaged counts such files.
 func (g *Gate) WriteBackup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var storeRow rows.StoreInfo
 	if _, err := g.store.Read(ctx, rows.KeyGate, &storeRow); err != nil {

@@ -56,7 +56,7 @@ func readBacklog(ctx context.Context, s rows.Store) (b MaintenanceBacklog, _ err
 
 // backlogWarnings returns warnings about overdue background work, for Gate.ReadinessChecks.
 func backlogWarnings(ctx context.Context, s rows.Store, scrubEvery time.Duration, now time.Time) (all []string) {
-	_ = s.View(ctx, func(t *rows.Txn) error { // Checks reports store errors itself
+	_ = s.View(ctx, func(t *rows.Txn) error { // Gate.ReadinessChecks reports store errors itself
 		for _, queue := range []string{rows.PrefixErasedRows, rows.PrefixErasedFiles} {
 			oldest := rows.Scan[erase.QueuedErasure](t, queue, "", 1)
 			if len(oldest) > 0 && now.Sub(time.Unix(oldest[0].Value.Time, 0)) > lateErasure {

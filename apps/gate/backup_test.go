@@ -63,8 +63,8 @@ func newBackupScene(t *testing.T) *backupScene {
 	return s
 }
 
-// restore restores a backup, and replays the given journals. Each of the variadic arguments is the content of one journal. If the
-// restore succeeds, the gate is started.
+// The method restore loads a backup, and replays the given journals. Each of the variadic arguments is the content of one
+// journal. If the restore succeeds, the gate is started.
 func (s *backupScene) restore(backup []byte, revocations ...string) (gate.RestoreResult, error) {
 	var files []io.Reader
 	for _, text := range revocations {

@@ -49,7 +49,7 @@ func benchSize(full, tiny int) int {
 	return full
 }
 
-// rate runs do(0) to do(n-1), spread over the concurrent clients, and returns the calls per second.
+// The function rate calls do(0) to do(n-1), spread over the concurrent clients, and returns the calls per second.
 func rate(n int, do func(i int)) float64 {
 	var next atomic.Int64
 	var all sync.WaitGroup
@@ -65,7 +65,7 @@ func rate(n int, do func(i int)) float64 {
 	return float64(n) / time.Since(began).Seconds()
 }
 
-// compare runs the two functions alternately, after one warm-up round, and reports the median result of each.
+// The function compare runs its two callbacks alternately, after one warm-up round, and reports the median result of each.
 func compare(b *testing.B, ours, reference func(round int) float64) {
 	var rates, references, ratios []float64
 	for round := range rounds + 1 {
@@ -122,7 +122,7 @@ func plainFiles(b *testing.B, size int) string {
 	}))
 }
 
-// BenchmarkRead compares reads under a grant with Go's file server, and with its reverse proxy.
+// BenchmarkRead measures reading under a grant. The baselines are Go's file server and Go's reverse proxy.
 func BenchmarkRead(b *testing.B) {
 	for _, c := range []struct {
 		name           string
@@ -156,13 +156,13 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// unlimited lifts the quotas on grants.
+// The function unlimited removes the quotas on grants.
 func unlimited(c *gate.Config) { c.Limits.Grants, c.Limits.Deposits = 1<<40, 1<<40 }
 
 // reader is an access token and the URL of the file that it can read.
 type reader struct{ address, token string }
 
-// readers deposits n grants, spread over 100 passports and 10 companies, and gets a token for each.
+// The method readers deposits n grants, spread over 100 passports and 10 companies, and gets a token for each grant.
 func (s *scene) readers(n int) []reader {
 	type holder struct {
 		gatetest.Passport

@@ -59,7 +59,7 @@ func (c *call) caller() tokens.UnauthenticatedCaller {
 	return tokens.UnauthenticatedCaller{Authorization: c.r.Header.Get("Authorization"), From: c.from}
 }
 
-// body reads the request body, and checks its media type and its size in bytes.
+// The method body reads the request body, and checks its media type and its size in bytes.
 func (c *call) body(mediaType string, maxBytes int) ([]byte, error) {
 	if got, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); got != mediaType {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type is %.60q: expected %s", got, mediaType)
@@ -172,7 +172,8 @@ func (c *call) drainBeforeError() (unread bool) {
 	return unread
 }
 
-// linger flushes the error response, and discards the request body until the client disconnects or lingerTimeout passes.
+// The method linger flushes the error response, and discards the request body until the client disconnects or lingerTimeout
+// passes.
 func (c *call) linger() {
 	connection := http.NewResponseController(c.w)
 	_ = connection.EnableFullDuplex()

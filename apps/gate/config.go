@@ -158,7 +158,7 @@ type Limits struct {
 
 const day = 24 * time.Hour
 
-// complete validates c, and fills in the defaults.
+// The method complete validates c, and fills in the defaults.
 func (c *Config) complete() error {
 	if _, err := registry.ParseID(string(c.Provider)); err != nil {
 		return fmt.Errorf("provider: %w", err)

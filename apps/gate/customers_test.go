@@ -28,7 +28,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// restart closes the gate, starts another on the same stores with changed settings, and returns its customer API.
+// The method restart closes the gate, and starts another on the same stores with changed settings. It returns the new gate's
+// customer API.
 func (s *scene) restart(change func(*gate.Config)) *gate.CustomerManager {
 	s.noError(s.vault.Gate.Close())
 	change(&s.vault.Config)
@@ -37,7 +38,7 @@ func (s *scene) restart(change func(*gate.Config)) *gate.CustomerManager {
 	return s.vault.Gate.CustomerManager()
 }
 
-// invite creates an invitation that is valid for a day, and returns it with its code.
+// The method invite creates an invitation that is valid for a day, and returns it with its code.
 func (s *scene) invite(profile gate.Profile) (string, gate.Invitation) {
 	code, i, err := s.vault.Gate.CustomerManager().Invite(s.Context(), day, profile)
 	s.noError(err)
@@ -291,7 +292,7 @@ func checkMigration(s *journalScene, rows storage.Rows) {
 	late := s.giveGrant(func(c *grant.Content) { c.Nonce = "l" })
 	s.noError(s.read(s.shopSession(live)))
 
-	// migrate makes a backup, revokes a grant, and fills the new store from the backup and the journal.
+	// The helper migrate makes a backup, revokes a grant, and fills the new store from the backup and the journal.
 	migrate := func(revoked *grant.Grant) (gate.RestoreResult, error) {
 		var backup bytes.Buffer
 		s.noError(s.vault.Gate.WriteBackup(ctx, &backup, false))

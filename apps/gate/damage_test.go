@@ -23,7 +23,7 @@ import (
 
 func hexSum(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
 
-// item returns a file's entry in the holder's listing.
+// The method item returns a file's entry in the holder's listing.
 func (s *scene) item(name string) vault.Item {
 	all := must(s.holder().Files(s.Context(), s.path))
 	return all[slices.IndexFunc(all, func(i vault.Item) bool { return i.Name == name })]

@@ -33,10 +33,11 @@ type dataHandlers struct {
 	upstream bool // true if an upstream stores the files
 }
 
-// serve chooses the handler by the request's token and method. The route is the URL's path, relative to the gate's base URL.
+// The method serve chooses the handler by the request's token and HTTP method. The route is the URL's path, relative to the
+// gate's base URL.
 //
-// The route has already been URL-decoded once. Generated clients send a slash as "%2F", and here it is a slash again. Never
-// decode the route a second time, and never clean it: the access check and the backend must see the same path.
+// The route has already been URL-decoded once. Generated clients send a slash as "%2F", which that decoding has turned back into
+// a slash. Never decode the route a second time, and never clean it: the access check and the backend must see the same path.
 func (h *dataHandlers) serve(c *call, route string) error {
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	b, err := h.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
@@ -181,8 +182,8 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 	})
 }
 
-// read sends a file or a listing under a grant. It calls the "begin" callback before it sends the first byte of a successful
-// response.
+// The method read sends a file or a listing under a grant. It calls the "begin" callback before it sends the first byte of a
+// successful response.
 func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func() error) error {
 	c.holder = a.Row.Content.Iss
 	at, err := rows.LocateFile(a.Row.Content.Iss, a.Facts.Path, route)

@@ -39,8 +39,9 @@ var deletionsOnRequest = map[string]string{
 	"internal/folders/folders.go remove":             "a holder or the provider removes a place",
 }
 
-// A gate that runs on a copy of the store must not delete the original gate's files. So every call that can delete a file must
-// either go through files.Deleter, which checks that this gate may delete, or serve an explicit request.
+// A gate that runs on a copy of the store must not delete the original gate's files. files.Deleter enforces that rule, by
+// checking that this gate may delete. Every call that can delete a file must therefore go through files.Deleter, unless the call
+// serves an explicit request.
 func TestBackgroundJobsDeleteFilesOnlyThroughDeleter(t *testing.T) {
 	unseen := maps.Clone(deletionsOnRequest)
 	for _, dir := range packageDirs() {

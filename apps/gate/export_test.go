@@ -44,7 +44,7 @@ func (cs *CustomerManager) Invite(ctx context.Context, valid time.Duration, prof
 	return results[0].Code, results[0].Invitation, results[0].Refusal
 }
 
-// bearer decodes the access token of a request.
+// The method bearer decodes the access token of a request.
 func (g *Gate) bearer(c *call) (tokens.BearerToken, error) {
 	return g.tokens.ParseToken(c.r.Context(), c.caller().Authorization)
 }

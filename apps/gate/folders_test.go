@@ -266,8 +266,8 @@ func TestFilesAreSandboxedAndSupportConditionalRequests(t *testing.T) {
 	})
 }
 
-// List returns one directory level, while Files walks all subdirectories and all pages of 1,000 entries. With the scene's a.txt,
-// there are 1,013 files.
+// Session.List returns one directory level, while Session.Files walks all subdirectories and all pages of 1,000 entries. With the
+// scene's a.txt, there are 1,013 files.
 func TestListingIncludesAllSubfoldersAndPages(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)

@@ -22,14 +22,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// subscribed edits a grant to add a subscription, which covers addresses and the purchases since January 2026.
+// The function subscribed adds a subscription to a grant. The subscription covers addresses, and the purchases since January
+// 2026.
 func subscribed(c *grant.Content) {
 	c.Actions = []grant.Action{grant.Read, grant.Append, grant.Subscribe}
 	c.Shapes = []string{"purchase", "address"}
 	c.Since = "2026-01"
 }
 
-// grantee returns the shop's session with the scope "grantee". That scope lets the shop read its receipts and its grant feed.
+// The method grantee returns the shop's session with the scope "grantee". That scope lets the shop read its receipts and its
+// grant feed.
 func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
@@ -54,8 +56,8 @@ func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
 	return s
 }
 
-// counts returns a function that polls the grant feed. For each grant that has new changes, a poll returns the grant's total
-// number of changes so far.
+// The method counts returns a function that polls the grant feed. For each grant that has new changes, a poll returns the grant's
+// total number of changes so far.
 func (s *scene) counts() func() string {
 	var after string
 	return func() string {
@@ -128,7 +130,7 @@ func TestUnresponsiveCompanyDoesNotDelayRevocation(t *testing.T) {
 		synctest.Wait()
 		must(s.holder().Revoke(t.Context(), g.Name))
 
-		// The call to revoke has returned, although the first notice is still hanging.
+		// The revocation request has returned, although the first notice is still hanging.
 		s.equal("notices begun", began.Load(), int64(1))
 		s.equal("notices ended", ended.Load(), int64(0))
 	})

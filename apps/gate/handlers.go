@@ -66,7 +66,7 @@ func (h *handlers) metadata(c *call) error {
 	})
 }
 
-// folder handles PUT, POST and DELETE of dcann/places/{id}.
+// The method folder handles PUT, POST and DELETE of dcann/places/{id}.
 func (h *handlers) folder(c *call, id string) error {
 	if err := folders.ValidateStrandID(id); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (h *handlers) newFolder(c *call, id string, request vault.PlaceRequest) err
 	return c.writeJSON(http.StatusOK, p)
 }
 
-// redeem handles POST dcann/invitation.
+// The method redeem handles POST dcann/invitation.
 func (h *handlers) redeem(c *call) error {
 	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {
@@ -158,7 +158,8 @@ func (h *handlers) redeem(c *call) error {
 	return c.writeJSON(http.StatusOK, redeemed)
 }
 
-// disclose handles a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
+// The method disclose handles a PUT with a disclosure. A disclosure is the plain text behind a strand's digest in the holder's
+// record.
 func (h *handlers) disclose(c *call, id, text string) error {
 	d, err := registry.ParseDisclosure(text)
 	if err != nil {
@@ -248,7 +249,7 @@ func (h *handlers) listHolder(c *call) error {
 	return c.writeJSON(http.StatusOK, all)
 }
 
-// deposit handles POST dcann/grants, with which a holder uploads a signed grant.
+// The method deposit handles POST dcann/grants, with which a holder uploads a signed grant.
 func (h *handlers) deposit(c *call) error {
 	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.NewProof, vault.ScopeHolder)
 	if err != nil {
@@ -392,7 +393,7 @@ func (h *handlers) listDeleted(c *call) error {
 	return c.writeJSON(http.StatusOK, l)
 }
 
-// undelete handles POST dcann/deleted/{id}.
+// The method undelete handles POST dcann/deleted/{id}.
 func (h *handlers) undelete(c *call, id string) error {
 	who, err := h.tokens.Authenticate(c.r.Context(), c.caller(), tokens.RecentProof, vault.ScopeHolder)
 	if err != nil {

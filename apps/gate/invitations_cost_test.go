@@ -39,7 +39,7 @@ func newCostScene(t *testing.T, format string) *costScene {
 	return s
 }
 
-// run resets the request counters, and invites all accounts in the list.
+// The method run resets the request counters, and invites all accounts in the list.
 func (s *costScene) run() []gate.InvitationResult {
 	s.requests.Store(0)
 	s.listings.Store(0)

@@ -54,7 +54,7 @@ func endpointsAt(urls ...string) (endpoints []registry.Endpoint) {
 	return endpoints
 }
 
-// list publishes the provider's endpoints in the registry. It does not refresh the gate's cached record.
+// The method list publishes the provider's endpoints in the registry. It does not refresh the gate's cached record.
 func (s *movingVault) list(urls ...string) {
 	time.Sleep(time.Second) // virtual time
 	s.vault.Endpoints = endpointsAt(urls...)

@@ -85,7 +85,7 @@ func journalSceneIn(w *gatetest.World, behind *upstream.Client) *journalScene {
 	return s
 }
 
-// start starts a gate with the named journal, and routes all requests to it.
+// The method start launches a gate with the named journal, and routes all requests to that gate.
 func (s *journalScene) start(journal string) *gate.Gate {
 	s.vault.Config.Revocations = filepath.Join(s.dir, journal)
 	return s.routeTo(s.vault.StartAnotherGate())

@@ -34,7 +34,7 @@ func exactProcessorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// measure runs the given function, and records its CPU time, wall time and allocations.
+// The method measure runs the given function, and records that function's CPU time, wall time and allocations.
 func (c costs) measure(work func()) {
 	var before, after runtime.MemStats
 	runtime.GC()
@@ -91,7 +91,7 @@ func newOldVault(b *testing.B, customers, deletions int) oldVault {
 	return oldVault{s, backup.Bytes(), erased}
 }
 
-// restore restores the backup and the journal into a new store, and returns the store's path.
+// The method restore loads the backup and the journal into a new store, and returns the store's path.
 func (v oldVault) restore() string {
 	path := filepath.Join(v.TempDir(), "rows")
 	rows := must(boltdb.Open(path))

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// leave removes Alice's strand from her passport without telling the gate, as a move away from an unreachable vault does.
+// The method leave removes Alice's strand from her passport without telling the gate, as a move away from an unreachable vault
+// does.
 func (s *scene) leave() {
 	s.alice.Strands = []registry.Digest{}
 	s.alice.PublishChanges()
@@ -64,14 +65,14 @@ func TestEraseDoesNotRevokeGrantsOnMovedStrand(t *testing.T) {
 	})
 }
 
-// removals lists the ways in which a provider can remove Alice's folder.
+// The map "removals" holds the ways in which a provider can remove Alice's folder.
 var removals = map[string]func(*scene) error{
 	"place remove":   func(s *scene) error { return s.vault.Gate.RemoveFolder(s.Context(), s.path) },
 	"customer erase": func(s *scene) error { return errOf(s.vault.Gate.CustomerManager().Erase(s.Context(), s.alice.ID)) },
 }
 
-// whereabouts lists what Alice may have done before her folder is removed. Each entry has the error reason that the shop must get
-// when using her grant after the removal.
+// The map "whereabouts" describes what Alice may have done before her folder is removed. Each entry has the error reason that the
+// shop must get when using her grant after the removal.
 var whereabouts = map[string]struct {
 	act  func(*scene)
 	want grant.Reason

@@ -68,8 +68,8 @@ func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 	return nil
 }
 
-// use marks the consent as used in the store. If the consent covers a loss of files, later startup checks skip the files written
-// before that loss.
+// The method use marks the consent as used in the store. If the consent covers a loss of files, later startup checks skip the
+// files written before that loss.
 func (c consent) use(ctx context.Context, s rows.Store) error {
 	if len(c.parts) == 0 {
 		return nil

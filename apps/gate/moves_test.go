@@ -11,12 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// move sends one step of a move between vaults, for Alice's folder "purchases".
+// The method move sends one step of a move between vaults, for Alice's folder "purchases".
 func (s *scene) move(r vault.PlaceRequest) (vault.Place, error) {
 	return s.holder().Move(s.Context(), "purchases", r)
 }
 
-// freeze announces that the folder is moving away, which makes it read-only.
+// The method freeze announces that the folder is moving away, which makes the folder read-only.
 func (s *scene) freeze() {
 	s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop.ID, Path: "s/new"}, Freeze: true})))
 }

@@ -34,8 +34,8 @@ type auditedTransport struct {
 	fault  transportFault
 }
 
-// transportFault writes a faulty response. "present" is the registry's current bundle, without a cosignature, and "last" is the
-// most recent cosigned bundle.
+// A transportFault writes a faulty response. The argument "present" is the registry's current bundle, without a cosignature. The
+// argument "last" is the most recent cosigned bundle.
 type transportFault func(w http.ResponseWriter, present, last []byte)
 
 func (a *auditedTransport) fail(record registry.ID, fault transportFault) {

@@ -14,7 +14,8 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-// dump copies all rows of the gate's store, as a database dump would. Like configOfCopy, it returns a Config for the copy.
+// The method dump copies all rows of the gate's store, as a database dump would. Like configOfCopy, it returns a Config for the
+// copy.
 func (s storeScene) dump() gate.Config {
 	c := s.configOfCopy()
 	s.noError(s.vault.Config.Rows.Snapshot(s.Context(), func(from storage.Reader) error {

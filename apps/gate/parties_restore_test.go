@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// afterRegistryRestore runs a test in which a restore makes the registry lose a change that the gate has seen. The gate is not
-// restored. The test calls backUp to back up the registry, and gets a function that restores the backup.
+// afterRegistryRestore runs a test in which the registry is restored from a backup, and loses a change that the gate has seen.
+// The gate is not restored. The test calls backUp to back up the registry, and gets a function that restores the backup.
 //
 // The test runs twice. In one run, the requests after the restore go to the same gate. In the other, they go to a new gate on the
 // same store.

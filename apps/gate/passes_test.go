@@ -122,8 +122,8 @@ func TestConcurrentCustomerListingsShareOneRateLimit(t *testing.T) {
 	})
 }
 
-// Customers.ForEachCustomer delivers the first customer after reading only one page of rows. It does not query an unreachable
-// registry again for every customer.
+// CustomerManager.ForEachCustomer delivers the first customer after reading only one page of rows. It does not query an
+// unreachable registry again for every customer.
 func TestCustomerListingIsPagedAndResumable(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 2500

@@ -64,8 +64,8 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
 
-	// If the connection closes with unread data, a client that is still uploading may not see the error. So discard a short
-	// request body before the response. Discard a longer one after the response, for a limited time (see linger).
+	// If the connection closes with unread data, a client that is still uploading may not see the error. To prevent that, discard
+	// a short request body before the response. Discard a longer one after the response, for a limited time (see call.linger).
 	unread := c.drainBeforeError()
 	c.writeError(refusal)
 	rt.report(c, refusal.Reason, began)
@@ -74,14 +74,14 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// report passes the outcome of a request to Config.OnResponse.
+// The method report passes the outcome of a request to Config.OnResponse.
 func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
 	if rt.onResponse != nil {
 		rt.onResponse(c.route, c.status, reason, time.Since(began))
 	}
 }
 
-// route runs the checks that apply to all routes, and calls the handler for the request's path.
+// The method route runs the checks that apply to all routes, and calls the handler for the request's path.
 func (rt *router) route(c *call) error {
 	rt.clients.WarnIfUntrustedProxy(c.r, rt.log)
 	if c.r.Method == http.MethodOptions {
@@ -157,8 +157,8 @@ func (rt *router) route(c *call) error {
 	return grant.Errorf(vault.NotFound, "the gate has no such route")
 }
 
-// dispatch calls the handler if the request has one of the methods, and otherwise returns a 405 error. The first argument is the
-// route's name in metrics.
+// The method dispatch calls the handler if the request uses one of the given HTTP methods, and otherwise returns a 405 error. The
+// first argument is the route's name in metrics.
 func (c *call) dispatch(route string, handle func(*call) error, methods ...string) error {
 	c.route = route
 	requestlog.SetRoute(c.w, route)

@@ -136,7 +136,7 @@ func (s *rulesScene) sign(r rule, key string, header, payload map[string]any) st
 	return input + "." + jws.EncodeBase64(must(s.keys[cmp.Or(r.Key, key)].Sign([]byte(input))))
 }
 
-// deposit posts a valid grant with the rule's changes.
+// The method deposit sends a valid grant with the rule's changes.
 func (s *rulesScene) deposit(r rule) (*http.Response, string) {
 	header := map[string]any{"alg": "Ed25519", "kid": "$ALICE#grant-1", "typ": grant.TypGrant}
 	payload := map[string]any{
@@ -159,7 +159,7 @@ func (s *rulesScene) deposit(r rule) (*http.Response, string) {
 	return s.send(s.sessions[cmp.Or(r.As, "alice")], "POST", vault.PathGrants, text, "Content-Type", "application/jwt")
 }
 
-// token posts a valid token request with the rule's changes.
+// The method token sends a valid token request with the rule's changes.
 func (s *rulesScene) token(r rule) (*http.Response, string) {
 	header := map[string]any{"alg": "Ed25519", "kid": "$SHOP#sign-1", "typ": "JWT"}
 	payload := map[string]any{"iss": "$SHOP", "sub": "$SHOP", "aud": "$ISSUER", "jti": rand.Text(), "iat": "$NOW", "exp": "$NOW+300"}
@@ -184,7 +184,7 @@ func (s *scene) post(form url.Values) (*http.Response, string) {
 	return s.send(nil, "POST", vault.PathToken, form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
 }
 
-// request sends the rule's request as raw bytes, because an HTTP client would normalise it.
+// The method request sends the rule's request as raw bytes, because an HTTP client would normalise it.
 func (s *rulesScene) request(r rule) (*http.Response, string) {
 	host := must(url.Parse(s.vault.URL)).Host
 	body := s.values.Replace(r.Body)

@@ -130,7 +130,7 @@ func (s *scene) get(as *vault.Session, name string) (string, error) {
 	return string(text), err
 }
 
-// read reads a.txt, which every folder in a scene starts with, and checks its content.
+// The method read fetches a.txt, which every folder in a scene starts with, and checks its content.
 func (s *scene) read(as *vault.Session) error {
 	text, err := s.get(as, "a.txt")
 	if err == nil && text != "hello" {
@@ -165,7 +165,8 @@ func (s *scene) send(as *vault.Session, method, route, body string, header ...st
 	return answer, string(must(io.ReadAll(answer.Body)))
 }
 
-// events lists a session's receipts, verifies their signatures and chains, and returns their event names separated by spaces.
+// The method events lists a session's receipts, verifies their signatures and chains, and returns their event names separated by
+// spaces.
 func (s *scene) events(as *vault.Session) string {
 	s.Helper()
 	var all []string
@@ -180,7 +181,7 @@ func (s *scene) events(as *vault.Session) string {
 	return strings.Join(all, " ")
 }
 
-// equal fails the test immediately unless got == want. The first argument names the value in the failure message.
+// The method equal fails the test immediately unless got == want. The first argument names the value in the failure message.
 func (s *scene) equal(what string, got, want any) {
 	s.Helper()
 	if got != want {

@@ -92,10 +92,10 @@ func (s storeScene) configWith(drop func(*gate.Config)) gate.Config {
 	return c
 }
 
-// stop ignores the error, because the gate may be closed already.
+// The method stop ignores the error from Gate.Close, because the gate may be closed already.
 func (s storeScene) stop() { _ = s.vault.Gate.Close() }
 
-// start replaces the running gate by one with this configuration.
+// The method start replaces the running gate with a gate that has this configuration.
 func (s storeScene) start(c gate.Config) {
 	s.Helper()
 	s.stop()
@@ -126,7 +126,7 @@ func (s storeScene) backup(withFiles bool) []byte {
 	return b.Bytes()
 }
 
-// restore restores the backup into the stores of c, starts the gate on them, and promotes it.
+// The method restore loads the backup into the stores of c, starts the gate on those stores, and promotes the gate.
 func (s storeScene) restore(backup []byte, c gate.Config) {
 	s.Helper()
 	s.stop()

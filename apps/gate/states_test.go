@@ -68,14 +68,15 @@ func (s *scene) editStrand(change func(*registry.Strand)) {
 	s.strand = d
 }
 
-// retire marks r.Keys[key] as retired the given duration ago. Alice signs grants with key 0, and authenticates with key 1.
+// The method retire marks r.Keys[key] as retired. The argument "ago" is the time since the retirement. Alice signs grants with
+// key 0, and authenticates with key 1.
 func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.Keys[key].Retired = new(s.Now().Add(-ago).Unix())
 	r.PublishChanges()
 }
 
-// down returns a step that takes a registry offline, and advances the clock by the given duration. The registry is the one that
-// hosts the given ID.
+// The function down returns a step that takes a registry offline, and advances the clock by the given duration. The registry is
+// the one that hosts the given ID.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
 		s.World.SetLookupFault(id(s), gatetest.RespondUnavailable)
@@ -92,8 +93,8 @@ const (
 	unauthorised = vault.Unauthorised
 )
 
-// states lists the states of the passport, keys, strand, provider, company and country, each with the expected outcomes. A
-// passport that is moving between countries is tested in package grant.
+// The table "states" describes the possible states of the passport, keys, strand, provider, company and country, each with the
+// expected outcomes. A passport that is moving between countries is tested in package grant.
 var states = []struct {
 	name  string
 	enter func(*scene)

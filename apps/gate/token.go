@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// token handles POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
+// The method token handles POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
 func (h *handlers) token(c *call) error {
 	req, err := h.parseTokenRequest(c)
 	if err != nil {

@@ -27,7 +27,7 @@ type transfer struct {
 	// sent.
 	*call
 	uploads.TransferMonitor // decides when the next check is due
-	// begin, if not nil, runs before a successful response is sent. For example, it stores a receipt.
+	// The callback "begin" runs before a successful response is sent, for example to store a receipt. It may be nil.
 	begin func() error
 	err   error // the first failure; nothing is sent after it
 }
@@ -110,7 +110,8 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	return sent, t.err
 }
 
-// result returns why the response is incomplete, or nil. Its argument is the error from the code that wrote to t.
+// The method result returns the reason why the response is incomplete, or nil. Its argument is the error from the code that wrote
+// to t.
 func (t *transfer) result(err error) error {
 	if t.err != nil {
 		err = t.err

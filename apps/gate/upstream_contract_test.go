@@ -32,7 +32,7 @@ type contractServer struct {
 	mu      sync.Mutex
 	mistake string
 	delay   time.Duration // added to each request
-	// refuses, if not nil, returns an error status for a request, or 0 to serve the request.
+	// The callback "refuses" returns an error status for a request, or 0 to serve the request. It may be nil.
 	refuses func(method, path string) (status int)
 	files   map[string]string // contents by path
 	log     []string          // method and path of each request received
@@ -62,7 +62,7 @@ const (
 	hidesDotFiles  = "hides dot files"
 )
 
-// mistakes maps each mistake to substrings of the failure that "dcann gate check" must report for it.
+// For each mistake, the table "mistakes" holds substrings of the failure that "dcann gate check" must report.
 var mistakes = map[string][]string{
 	omitsSubfolders: {"GET /dcann-scratch-", `expected a listing with the subfolder "sub/"`},
 	stopsAt100:      {"GET /dcann-scratch-", "/many/: expected one listing with all 1001 files, but it has 100"},

@@ -28,7 +28,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// files returns the content of each of Alice's files below a folder.
+// The method files returns the content of each of Alice's files below a folder.
 func (s *scene) files(folder string) map[string]string {
 	s.Helper()
 	holder := s.holder()

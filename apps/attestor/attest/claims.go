@@ -61,7 +61,7 @@ func cause(name string, value any) error {
 	return errors.New("the claim iban: expected two letters, two check digits, and 11 to 30 letters or digits")
 }
 
-// derived computes a missing claim from other claims. It returns nil if it cannot.
+// The function derived computes a missing claim from other claims. It returns nil if the claim cannot be computed.
 func derived(name string, known, claims map[string]any, now time.Time) any {
 	given, _ := known["given_name"].(string)
 	family, _ := known["family_name"].(string)

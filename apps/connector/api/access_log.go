@@ -46,7 +46,7 @@ func newAccessLog(log *slog.Logger) *accessLog {
 	return &accessLog{log: log, refusals: limit.NewTokenBuckets[refusalKind](refusalRate, refusalBurst)}
 }
 
-// record logs a finished call. reason is empty if the call succeeded.
+// The method record logs a finished call. The reason is empty if the call succeeded.
 func (l *accessLog) record(c *call, reason grant.Reason) {
 	status := cmp.Or(c.status, http.StatusOK)
 	line := append(c.logged(), "status", status)

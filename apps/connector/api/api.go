@@ -51,7 +51,7 @@ type api struct {
 	accessLog    *accessLog
 }
 
-// routes lists the routes that require an application's secret.
+// The map "routes" holds the handlers that require an application's secret.
 var routes = map[string]func(*call) error{
 	"GET /v1/customers":                           listCustomers,
 	"GET /v1/customers/{did}":                     getCustomer,

@@ -30,14 +30,14 @@ type call struct {
 	application customers.Application
 
 	stalled *time.Timer // cancels r's context if the request stalls
-	renewed time.Time   // when progress last extended the deadlines
+	renewed time.Time   // when call.progress last extended the deadlines
 	begun   bool        // the response has started
 	status  int         // 0 unless writeHeader was called
 }
 
 func (c *call) ctx() context.Context { return c.r.Context() }
 
-// progress extends the deadlines, so that a transfer of any length times out only if it stalls.
+// The method progress extends the deadlines, so that a transfer of any length times out only if it stalls.
 func (c *call) progress() {
 	now := time.Now()
 	if now.Sub(c.renewed) < c.StallTimeout/50 {

@@ -66,7 +66,7 @@ func common[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return !slices.Contains(b, v) })
 }
 
-// since returns the earliest month that any scope covers, or "" for all months.
+// The method "since" returns the earliest month that any scope covers, or "" for all months.
 func (r entitlement) since() string {
 	return slices.MinFunc(r.scopes, func(a, b grant.Ask) int { return cmp.Compare(a.Since, b.Since) }).Since
 }
@@ -118,9 +118,9 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// access opens vault sessions for the entitlements that satisfy the given need. On success, it returns at least one entitlement,
-// and no more than the given limit. It skips a grant that the vault rejects permanently. If a vault has an outage, the call
-// fails, because skipping the grant would leave the response silently incomplete.
+// The method access opens vault sessions for the entitlements that satisfy the given need. On success, it returns at least one
+// entitlement, and no more than the given limit. It skips a grant that the vault rejects permanently. If a vault has an outage,
+// the call fails, because skipping the grant would leave the response silently incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
 	if err != nil {

@@ -21,10 +21,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// all is passed to call.access as the limit, to get every usable grant.
+// The constant "all" is passed to call.access as the limit, to get every usable grant.
 const all = -1
 
-// strand combines a strand, the grant under which it is accessed, and the scopes that cover it.
+// The type strand describes one of a customer's strands. It includes the grant under which the strand is accessed, and the scopes
+// that cover the strand.
 type strand struct {
 	usableEntitlement
 	location string

@@ -64,7 +64,7 @@ type fixture struct {
 	clockOffset atomic.Int64 // added to the connector's clock, in nanoseconds
 }
 
-// unlimited turns off a gate's rate limits.
+// The function unlimited disables a gate's rate limits.
 func unlimited(c *gate.Config) {
 	c.Limits = gate.Limits{}
 	c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1
@@ -90,7 +90,7 @@ func newFixtureIn(w *gatetest.World) *fixture {
 
 var parameters = regexp.MustCompile(`^(/v1/customers/)[^/]+(?:(/[a-z]+/).+|(/[a-z]+))?$`)
 
-// template maps a request's path to its path template in openapi.yaml.
+// The function template converts a request's path to the matching path template in openapi.yaml.
 func template(path string) string {
 	m := parameters.FindStringSubmatch(path)
 	if m == nil {

@@ -59,11 +59,12 @@ type attempt struct {
 var refusals = []grant.Reason{vault.Invalid, vault.Unauthorised, vault.TooLarge, vault.RateLimited, vault.Quota, vault.Full,
 	vault.Moving, grant.Revoked, grant.Replaced, grant.Expired, grant.Paused, grant.OutsideGrant, grant.StrandGone, grant.TooFrequent}
 
-// sent sets t.Sent, unless err shows that the gate stored nothing.
+// The method sent sets t.Sent to true, unless err shows that the gate stored nothing.
 func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals, grant.ReasonOf(err)) }
 
-// once runs an append at most once per idempotency key, and writes the response. If the key already has a stored response, that
-// response is replayed. Otherwise the given function is called, and it keeps running even if the application disconnects.
+// The method "once" performs an append at most one time per idempotency key, and writes the response. If the key already has a
+// stored response, that response is replayed. Otherwise the given function is called, and it keeps running even if the
+// application disconnects.
 func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {
@@ -110,7 +111,7 @@ func (c *call) once(do func(context.Context, *attempt) (appendResponse, error)) 
 	return c.json(http.StatusCreated, answer)
 }
 
-// claim reads the key's row into t, and takes a lease on the key if the row has no stored response.
+// The method claim reads the key's row into t, and takes a lease on the key if the row has no stored response.
 func (t *attempt) claim(tx storage.Tx, request []byte, now time.Time) error {
 	if err := tx.Lock(rowKeys); err != nil {
 		return err

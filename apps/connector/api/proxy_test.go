@@ -74,8 +74,8 @@ func (p *proxyFixture) grantAgain(edit func(*grant.Content)) {
 	p.permission = p.admit(p.customer, "shop", "purchases")
 }
 
-// try calls the route on a freshly started connector, while the proxy applies the given rule, and checks the result. It returns
-// the requests that were sent to the gate.
+// The method try calls the route on a freshly started connector, and checks the result. During the call, the proxy applies the
+// given rule. The method returns the requests that were sent to the gate.
 func (p *proxyFixture) try(rule faultproxy.Rule) (seen []string) {
 	p.tries++
 	key := fmt.Sprint("try-", p.tries)

@@ -42,7 +42,7 @@ func (s *Store) VaultAccess(ctx context.Context, application string, passport re
 	}
 }
 
-// connect renews the token of the given vault session, or opens a new session if that argument is nil. In both cases, it then
+// The method connect renews the token of the vault session "a", or opens a new session if "a" is nil. In both cases, it then
 // updates the permission from the vault's response.
 func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (*company.Access, error) {
 	var refusal error
@@ -61,9 +61,9 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	return a, nil
 }
 
-// recheck is like connect, but for a scan of all customers. It adds no cache entries, so that a scan does not evict the sessions
-// of active customers. For an active permission, recheck skips the holder's registry lookup, because the event stream already
-// reports the holder's changes.
+// The method recheck is like Store.connect, but for a scan of all customers. It adds no cache entries, so that a scan does not
+// evict the sessions of active customers. For an active permission, it skips the holder's registry lookup, because the event
+// stream already reports the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	g := p.stored()
 	cached, _ := s.accesses.GetIfPresent(p.Grant)
@@ -169,7 +169,7 @@ func (s *Store) RemoveCustomer(ctx context.Context, application string, passport
 // giveUpTime is how long EndPermission and RemoveCustomer wait for vaults.
 const giveUpTime = 5 * time.Second
 
-// release calls fn to change an account, and then gives up the grants that no application uses any more.
+// The method release calls fn to change an account, and then gives up the grants that no application uses any more.
 func (s *Store) release(ctx context.Context, application string, passport registry.ID, fn func(*person, *account)) error {
 	released := map[GrantRef]*grant.Grant{}
 	var now time.Time
@@ -205,7 +205,7 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 	for ref, g := range released {
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {
-			// If MarkDone fails, the job only ends the grant a second time.
+			// A failure of MarkDone is harmless: the job then ends the grant a second time.
 			_ = s.JobQueue().MarkDone(ctx, grantJob(GiveUpGrant, ref, now.Add(2*giveUpTime)))
 		}
 	}

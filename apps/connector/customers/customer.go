@@ -201,9 +201,9 @@ type GrantRef struct {
 	Grant    grant.Name
 }
 
-// precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The connector need not
-// know the grants in between, because all grants in a succession share one nonce. After a move from a dead vault, g.Replaces may
-// even name a grant that is older than the current one.
+// The method precedes reports whether the verified grant g is a direct or indirect successor of the current grant. The connector
+// need not know the grants in between, because all grants in a succession share one nonce. After a move from a dead vault,
+// g.Replaces may even name a grant that is older than the current one.
 func (p *Permission) precedes(g *grant.Grant) bool {
 	later := g.Replaces == p.Grant || g.Replaces != "" && g.Iat >= p.Content.Iat && g.Name != p.Content.Replaces
 	if p.State == Expired && g.Replaces == p.Grant && g.Iat >= p.Content.Exp { // a successor issued after the expiry is too late
@@ -212,7 +212,8 @@ func (p *Permission) precedes(g *grant.Grant) bool {
 	return later && g.Name != p.Grant && g.Succeeds(g.Replaces, &p.Content) == nil && p.resembles(g)
 }
 
-// resembles reports whether g allows the same access as the current grant. It ignores Since, which may be later in a successor.
+// The method resembles reports whether g allows the same access as the current grant. It ignores the Since field, which may be
+// later in a successor.
 func (p *Permission) resembles(g *grant.Grant) bool {
 	present := p.Content.Permission
 	present.Since = g.Since

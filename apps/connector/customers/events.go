@@ -58,7 +58,8 @@ const idPrefix = "evt_"
 
 var idPattern = regexp.MustCompile(`^evt_[0-9a-f]{14}$`)
 
-// raise records an event about the customer, and queues it for the webhook. p is the affected permission, or nil.
+// The method raise records an event about the customer, and queues the event for the webhook. p is the affected permission, or
+// nil.
 func (c *account) raise(kind EventType, p *Permission) {
 	t := c.t
 	var last int64
@@ -124,7 +125,7 @@ func (s *Store) WebhookOutbox(application string) WebhookOutbox {
 	return WebhookOutbox{s.db, application}
 }
 
-// PendingEvent is an undelivered event in an WebhookOutbox.
+// PendingEvent is an undelivered event in a WebhookOutbox.
 type PendingEvent struct {
 	ID       string
 	Customer registry.ID

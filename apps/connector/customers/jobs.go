@@ -35,7 +35,8 @@ const (
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can remain after RemoveCustomer.
 type Job struct {
 	Kind JobKind `json:"kind"`
-	// Lane names the job's queue after the provider or country that the job queries. See also IsScanOrRecheck.
+	// Lane is the name of the job's queue. The name is based on the provider or country that the job queries. See also
+	// IsScanOrRecheck.
 	Lane     string      `json:"lane"`
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
@@ -60,7 +61,7 @@ const (
 	recheckLanes = "recheck:" // the repeated checks of suspended permissions
 )
 
-// in returns a copy of j whose lane has the given prefix, scanLanes or recheckLanes.
+// The method "in" returns a copy of j whose lane has the given prefix, scanLanes or recheckLanes.
 func (j Job) in(lanes string) Job {
 	j.Lane = lanes + j.Lane
 	return j

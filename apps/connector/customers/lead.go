@@ -14,7 +14,7 @@ const (
 	pollInterval = 250 * time.Millisecond // how often a shared store is polled for other connectors' writes
 )
 
-// signal is a broadcast: raise wakes every goroutine that is waiting.
+// A signal is a broadcast: signal.raise wakes every goroutine that is waiting.
 type signal struct {
 	mu   sync.Mutex
 	next chan struct{}
@@ -81,8 +81,8 @@ func (s *Store) RunAsLeader(ctx context.Context, leaseName string, work func(con
 	}
 }
 
-// hold runs the work function until a lease renewal fails. It then cancels the function's context, while at least a third of
-// leaseTime is left on the lease.
+// The method hold runs the work function until a lease renewal fails. It then cancels the function's context, while at least a
+// third of leaseTime is left on the lease.
 func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var worker sync.WaitGroup

@@ -107,7 +107,7 @@ func (t *tx) editGrant(ref GrantRef, fn func(*account, *Permission)) {
 	})
 }
 
-// live yields the permissions that have not ended.
+// The iterator live yields the permissions that have not ended.
 func (p *person) live(yield func(*account, *Permission) bool) {
 	for _, c := range p.accounts {
 		for i := range c.Permissions {
@@ -128,7 +128,7 @@ func (p *person) held() (refs []GrantRef) {
 	return refs
 }
 
-// in returns the person's account in an application, or nil.
+// The method "in" returns the person's account in an application, or nil.
 func (p *person) in(application string) *account {
 	for _, c := range p.accounts {
 		if c.application == application {
@@ -157,7 +157,7 @@ func (p *person) timer() (next time.Time) {
 	return next
 }
 
-// due returns the next time at which applyDeadlines has work to do for p, or zero.
+// The method due returns the next time at which applyDeadlines has work to do for p, or zero.
 func (c *account) due(p *Permission) time.Time {
 	switch {
 	case p.State.IsRevokedOrExpired():
@@ -276,8 +276,8 @@ func (c *account) changed(p *Permission) {
 	}
 }
 
-// suspend records a rejection that may be temporary. The grant is checked again after an hour, and then daily
-// while the reason stays the same.
+// The method suspend records a rejection that may be temporary. The grant is checked again after an hour, and then daily while
+// the reason stays the same.
 func (c *account) suspend(p *Permission, why grant.Reason) {
 	inactive := !p.inactiveSince().IsZero()
 	if inactive != (why == grant.PassportInactive) { // the gate disagrees with the stored state, so ask the registry
@@ -338,7 +338,8 @@ func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	}
 }
 
-// end ends a permission as of the given time. The time may come from a vault, so it is clamped between Granted and now.
+// The method end marks a permission as ended at the given time. The time may come from a vault, so it is clamped between
+// p.Granted and the current time.
 func (c *account) end(p *Permission, state PermissionState, why grant.Reason, at time.Time) {
 	if at.After(c.t.now) {
 		at = c.t.now

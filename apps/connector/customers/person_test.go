@@ -51,7 +51,7 @@ func (h *fixture) move(g *grant.Grant) *grant.Grant {
 	return h.withName(c)
 }
 
-// login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
+// The method login signs the customer in, and returns the permission's ID. The scope "news" subscribes to changes.
 func (h *fixture) login(application, scope string, g *grant.Grant) (string, error) {
 	return h.AddCustomer(h.Context(), customers.AddCustomerParams{
 		Application: application,

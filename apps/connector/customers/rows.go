@@ -80,7 +80,7 @@ type tx struct {
 	now time.Time // in whole seconds
 
 	own  formatRow // loaded on first use
-	woke bool      // the transaction added an event, job or source, so wake WatchForWork
+	woke bool      // the transaction added an event, job or source, which must wake WatchForWork
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
@@ -95,8 +95,8 @@ func (d *db) view(ctx context.Context, fn func(*tx)) error {
 	})
 }
 
-// update runs fn under a lock that all writers share. Event IDs therefore increase in commit order, and a reader
-// with a cursor never misses an event.
+// The method update runs fn under a lock that all writers share. Event IDs therefore increase in commit order, and a reader with
+// a cursor never misses an event.
 func (d *db) update(ctx context.Context, fn func(*tx)) error {
 	var t *tx
 	err := d.rows.Update(ctx, func(w storage.Tx) error {
@@ -136,7 +136,7 @@ func (t *tx) putChanged(key string, v any) {
 	}
 }
 
-// scan returns at most limit rows that have the prefix. It starts after the key prefix+after.
+// The function scan returns at most "limit" rows that have the prefix. It starts after the row whose key is prefix+after.
 func scan[T any](t *tx, prefix, after string, limit int) []storage.KeyValue[T] {
 	return storage.ScanRows[T](&t.Txn, prefix, after, "", limit)
 }
@@ -154,11 +154,11 @@ func (t *tx) keySegments(prefix string) (names []string) {
 	}
 }
 
-// page is how many rows a background task reads in one transaction. The constant "all" means no limit.
+// The constant "page" is how many rows a background task reads in one transaction. The constant "all" means no limit.
 const page, all = 500, 1 << 30
 
-// batch is how many customers or events a background task changes in one transaction. Each customer or event takes about ten
-// round trips to PostgreSQL, during which logins, webhooks and lease renewals wait for the write lock.
+// The constant "batch" is how many customers or events a background task changes in one transaction. Each customer or event takes
+// about ten round trips to PostgreSQL. During that time, logins, webhooks and lease renewals wait for the write lock.
 const batch = 25
 
 // DeleteRowsBefore deletes up to 32 rows whose keys start with keyPrefix and sort before keyPrefix+firstSuffixToKeep. It returns their

@@ -134,7 +134,7 @@ func (s FeedCursorStore) ApplyFeedPage(ctx context.Context, provider registry.ID
 	}
 }
 
-// steps returns the writes that a page requires. Receipts come first, because they may be revocations.
+// The method steps returns the writes that a page requires. Receipts come first, because they may be revocations.
 func (n FeedPage) steps(provider registry.ID) (steps []func(*tx)) {
 	origins := map[grant.Name]vault.Origin{}
 	for _, o := range n.Origins {

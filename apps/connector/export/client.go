@@ -101,7 +101,7 @@ type reading struct {
 	refusal      *api.ProblemDetails
 }
 
-// read writes a customer's records to w, each prefixed with the customer's ID.
+// The method read fetches a customer's records and writes them to w. Each record is prefixed with the customer's ID.
 func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got reading, _ error) {
 	query := url.Values{"from": {r.Months.From}, "to": {r.Months.To}}
 	before := `{"customer":"` + string(id) + `",`

@@ -39,7 +39,7 @@ type output struct {
 
 	mu             sync.Mutex
 	file, progress *os.File
-	buffer         *bufio.Writer // buffers writes to file
+	buffer         *bufio.Writer // the write buffer of the export file
 	sum            hash.Hash32
 	size           int64
 	customers      int
@@ -196,8 +196,7 @@ func (o *output) release() {
 // spoolMemory is how many bytes of one customer's records are buffered in memory.
 const spoolMemory = 512 << 10
 
-// spool buffers one customer's records until all have arrived. Data beyond spoolMemory spills to a file beside the
-// export.
+// A spool holds one customer's records until all have arrived. Data beyond spoolMemory spills to a file beside the export.
 type spool struct {
 	beside string
 	memory bytes.Buffer

@@ -42,7 +42,7 @@ type code struct {
 	Permission string       `json:"g,omitzero"` // the permission's ID
 }
 
-// answer handles the wallet's redirect back to the connector, and completes the login.
+// The handler answer receives the wallet's redirect back to the connector, and completes the login.
 func (p *Provider) answer(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	answer := r.URL.Query()
 	var id string

@@ -208,8 +208,8 @@ func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	return nil
 }
 
-// request builds and signs the request to the wallet. The request is too large to keep in a cookie, so the provider builds it
-// again to check the wallet's response.
+// The method request builds and signs the message that is sent to the wallet. This message is too large to keep in a cookie, so
+// the provider builds it again to check the wallet's response.
 func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.Request, error) {
 	ask, err := p.config.Scopes.BuildGrantRequest(l.Scopes, time.Unix(l.Began, 0))
 	if err != nil {
@@ -261,8 +261,8 @@ func (p *Provider) loginOf(r *http.Request, keys *keySet, id string) (*login, bo
 	return l, slices.Contains(app.RedirectURIs, l.RedirectURI)
 }
 
-// choose redirects the browser to the chosen wallet, or back to the application if the holder pressed Cancel. Another site cannot
-// forge this request without knowing the login's ID.
+// The handler choose redirects the browser to the chosen wallet, or back to the application if the holder pressed Cancel. Another
+// site cannot forge this request without knowing the login's ID.
 func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	l, ok := p.loginOf(r, keys, r.PostFormValue("login"))
 	if !ok {

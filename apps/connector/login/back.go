@@ -35,8 +35,8 @@ func (p *Provider) redirectWithError(w http.ResponseWriter, r *http.Request, l *
 	return p.redirectToApplication(w, l, url.Values{"error": {string(refusal.ErrorType)}, "error_description": {describe(refusal.Description)}})
 }
 
-// failure counts and logs an outage. If the error has a reason, only the reason is logged, because the error's message may
-// identify the holder.
+// The method failure counts an outage, and logs it. If the error has a reason, only the reason is logged, because the error's
+// message may identify the holder.
 func (p *Provider) failure(ctx context.Context, err error) {
 	p.failed.Add(1)
 	if reason := grant.ReasonOf(err); reason != "" {

@@ -22,9 +22,9 @@ const claimPermission = "dcann_permission"
 // vaultTime is the timeout for reading all claims from the vault.
 const vaultTime = 20 * time.Second
 
-// claims returns the customer's claims for the ID token and userinfo. It omits a claim if the vault has no such record, or the
-// permission does not currently allow reading it. The error is customers.ErrNotFound if the customer is signed out. Any other
-// error is an outage.
+// The method claims returns the customer's claims for the ID token and userinfo. It omits a claim if the vault has no such
+// record, or if the permission does not currently allow reading that record. The error is customers.ErrNotFound if the customer
+// is signed out. Any other error is an outage.
 func (p *Provider) claims(ctx context.Context, a *accessClaims) (map[string]any, error) {
 	customer, err := p.config.Store.Customer(ctx, a.Application, a.Passport)
 	switch {

@@ -40,11 +40,11 @@ func headerRoom(w http.ResponseWriter) int {
 	return room
 }
 
-// cookies reads and writes the login cookies. Each login has its own cookie, so that logins in two tabs can
-// both finish.
+// The type cookies reads and writes the login cookies. Each login has its own cookie, so that logins in two tabs can both finish.
 type cookies struct{ secure bool }
 
-// name adds the __Host- prefix on https, which stops other hosts in the domain from setting the cookie.
+// The method name returns a cookie's full name. On https, it adds the __Host- prefix, which stops other hosts in the domain from
+// setting the cookie.
 func (c cookies) name(name string) string {
 	if c.secure {
 		return "__Host-" + name
@@ -52,8 +52,8 @@ func (c cookies) name(name string) string {
 	return name
 }
 
-// set sets a cookie, or deletes it if life is negative. With SameSite=Lax, the browser sends the cookie on the redirect from
-// the wallet, but not with another site's form post.
+// The method set writes a cookie, or deletes it if the lifetime is negative. With SameSite=Lax, the browser sends the cookie on
+// the redirect from the wallet, but not with another site's form post.
 func (c cookies) set(w http.ResponseWriter, name, value string, life time.Duration) {
 	http.SetCookie(w, &http.Cookie{Name: c.name(name), Value: url.QueryEscape(value), Path: "/", MaxAge: int(life / time.Second),
 		Secure: c.secure, HttpOnly: true, SameSite: http.SameSiteLaxMode})

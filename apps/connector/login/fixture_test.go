@@ -189,7 +189,7 @@ func (s *fixture) browser() *browser {
 	}
 }
 
-// send posts the form to the address, or sends a GET request if the form is nil.
+// The method send submits the form to the address in a POST request, or sends a GET request if the form is nil.
 func (b *browser) send(address string, form url.Values) reply {
 	r := rogue.Must(http.NewRequest("GET", address, strings.NewReader(form.Encode())))
 	r.Header = b.header.Clone()
@@ -294,7 +294,7 @@ func (s *fixture) callbackQuery(r reply) url.Values {
 	return query
 }
 
-// code visits the URL of the wallet's response, and returns the authorization code that the application gets.
+// The method code opens the URL of the wallet's response, and returns the authorization code that the application gets.
 func (b *browser) code(answer string) string {
 	b.Helper()
 	query := b.callbackQuery(b.send(answer, nil))

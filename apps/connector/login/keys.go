@@ -219,7 +219,7 @@ func (s *keySet) verify(typ, token string) []byte {
 	return payload
 }
 
-// use is the purpose of an encrypted value. A value that was encrypted for one purpose is not accepted for another.
+// The type "use" is the purpose of an encrypted value. A value that was encrypted for one purpose is not accepted for another.
 type use string
 
 const asCookie, asState, asCode use = "cookie", "state", "code"
@@ -238,7 +238,7 @@ func (s *keySet) encrypt(as use, v any) (string, error) {
 	return base64.RawURLEncoding.EncodeToString(aead.Seal(nonce, nonce, plain, []byte(as))), nil
 }
 
-// decrypt decrypts text into v. It returns false unless encrypt created the text for the same use.
+// The method decrypt decodes text into v. It returns false unless keySet.encrypt created the text for the same purpose.
 func (s *keySet) decrypt(as use, text string, v any) bool {
 	const n = chacha20poly1305.NonceSizeX
 	encrypted, err := base64.RawURLEncoding.DecodeString(text)

@@ -25,7 +25,7 @@ var (
 	pageTemplate = template.Must(template.New("").Parse(pageHTML))
 )
 
-// submit is the page's only script. If scripts are disabled, the holder presses the form's button instead.
+// The constant "submit" is the page's only script. If scripts are disabled, the holder presses the form's button instead.
 const submit = "document.forms[0].submit()"
 
 // hashSource returns the Content-Security-Policy source that allows one inline script or style.
@@ -109,7 +109,8 @@ func inBackground(r *http.Request) bool {
 	}
 }
 
-// page wraps the handler of a route that browsers visit. It adds security headers and a rate limit, and shows errors as a page.
+// The method page wraps the handler of a route that browsers visit. It adds security headers and a rate limit, and shows errors
+// as a page.
 func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
 	// The CSP directive form-action must allow wallets and applications, because it also applies to the redirect after a form
 	// post.

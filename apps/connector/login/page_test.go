@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// cancel presses Cancel on the chooser page. Any extra arguments are additional form fields, as name-value pairs.
+// The method cancel presses the Cancel button on the chooser page. Any extra arguments are additional form fields, as name-value
+// pairs.
 func (b *browser) cancel(page reply, extra ...string) reply {
 	id := loginField.FindStringSubmatch(page.body)[1]
 	return b.send(issuer+"/wallet", with(url.Values{"login": {id}, "cancel": {"1"}}, extra))

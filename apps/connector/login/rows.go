@@ -35,7 +35,7 @@ func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
 // outcomeLife is how long a login's row is needed after the login starts. It includes a margin for clock skew between connectors.
 const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
 
-// outcomes stores the outcome of each login.
+// The type outcomes stores the outcome of each login.
 type outcomes struct {
 	rows storage.Rows
 	now  func() time.Time
@@ -57,8 +57,8 @@ func outcomeIn(r storage.Reader, id string) (outcome, error) {
 	return outcome(value), err
 }
 
-// change replaces a login's outcome with next(outcome), and returns the previous outcome. When it adds a row, it also removes a
-// few expired rows.
+// The method change replaces a login's outcome with next(outcome), and returns the previous outcome. When it adds a row, it also
+// removes a few expired rows.
 func (o outcomes) change(ctx context.Context, id string, next func(outcome) outcome) (was outcome, _ error) {
 	err := o.rows.Update(ctx, func(tx storage.Tx) (err error) {
 		if err := tx.Lock(rowOutcomes); err != nil {
@@ -79,7 +79,7 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 	return was, err
 }
 
-// end sets a login's outcome if the login has none yet. It reports whether it set the outcome.
+// The method end sets a login's outcome if the login has none yet. It reports whether it set the outcome.
 func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) {
 	was, err := o.change(ctx, id, func(is outcome) outcome {
 		if is == open {
@@ -90,8 +90,8 @@ func (o outcomes) end(ctx context.Context, id string, as outcome) (bool, error) 
 	return was == open, err
 }
 
-// redeem marks a login's code as used, and reports whether this was its first use. A second use also invalidates the access
-// token.
+// The method redeem marks a login's code as used, and reports whether this was the code's first use. A second use also
+// invalidates the access token.
 func (o outcomes) redeem(ctx context.Context, id string) (bool, error) {
 	was, err := o.change(ctx, id, func(is outcome) outcome {
 		if is == answered {

@@ -150,7 +150,8 @@ func (s *fixture) idleRequestRate(vaults []*gatetest.Vault) float64 {
 	return float64(sum) / float64(len(vaults)*intervals)
 }
 
-// listen gives the shop a localhost domain that routes to the connector, so that gates can send it notices. Call it before start.
+// The method listen gives the shop a localhost domain that routes to the connector, so that gates can send notices to the
+// connector. Call it before the connector is started.
 func (s *fixture) listen() {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
 	s.Cleanup(server.Close)

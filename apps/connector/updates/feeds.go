@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// feeds follows the event stream of each country that hosts a customer's passport. Events are not trusted: an event only makes
-// the connector fetch a proof of the customer's record.
+// The type feeds follows the event stream of each country that hosts a customer's passport. Events are not trusted: an event only
+// makes the connector fetch a proof of the customer's record.
 type feeds struct {
 	config  Config
 	failing failures
@@ -89,7 +89,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	defer nodes.Close()
 
 	var stored time.Time
-	// Request seals too. Even an idle registry sends one each minute, which shows that the stream is alive.
+	// Ask for seals as well as changes. Even an idle registry sends a seal each minute, which shows that the stream is alive.
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
 	return nodes.Events(ctx, follow, func(e wire.Event) error {
 		f.failing.set(string(country), nil)

@@ -247,7 +247,7 @@ func (s *fixture) revoke(h *holder) {
 	rogue.Must(h.SessionAt(h.vault).Revoke(s.Context(), h.grant.Name))
 }
 
-// move deposits a successor to the holder's grant at another vault, without informing the old vault.
+// The method move deposits a successor to the holder's grant at another vault, without informing the old vault.
 func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
 	next := &holder{Passport: h.Passport, vault: to, permission: h.permission}
 	next.strand = h.AddStrand(to, "purchases", registry.Granted, gatetest.Purchases)
@@ -258,7 +258,7 @@ func (s *fixture) move(h *holder, to *gatetest.Vault) *holder {
 	return next
 }
 
-// replace is like move, but also tells the old vault about the successor grant.
+// The method replace is like fixture.move, but also tells the old vault about the successor grant.
 func (s *fixture) replace(h *holder, to *gatetest.Vault) *holder {
 	next := s.move(h, to)
 	rogue.Must(h.SessionAt(h.vault).Replace(s.Context(), h.grant.Name, next.grant))
@@ -338,7 +338,7 @@ func (s *fixture) expectReadable(h *holder) {
 	}
 }
 
-// position is the position counter for the events that announce sends.
+// The variable "position" numbers the events that fixture.announce sends.
 var position atomic.Uint64
 
 // announce sends an update event for a passport on the registry's event stream, and waits until the connector reconnects.

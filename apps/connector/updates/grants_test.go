@@ -360,7 +360,7 @@ func TestSharedGrantIsRevokedWhenLastApplicationReleasesIt(t *testing.T) {
 	})
 }
 
-// token requests an access token from the holder's vault, and returns only the error.
+// The method token asks the holder's vault for an access token, and returns only the error.
 func (s *fixture) token(h *holder) error {
 	_, err := h.vault.Client().Token(s.Context(), s.shop.Signer, vault.ScopeOf(h.grant.Name))
 	return err

@@ -94,7 +94,8 @@ func (r *runner) fill(ctx context.Context, lane string) {
 	}
 }
 
-// attempt runs a job, and stores the outcome. It returns only store and context errors, not the job's own.
+// The method attempt runs a job, and stores the outcome. It returns only errors from the store or the context, and not the job's
+// own error.
 func (r *runner) attempt(ctx context.Context, j customers.Job) error {
 	queue := r.config.Store.JobQueue()
 	if waits, err := queue.IsQueued(ctx, j); !waits { // the job may have finished since runner.fill read it

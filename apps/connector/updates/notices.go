@@ -15,8 +15,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// notices handles the notices that vaults send to announce changes. A notice is not trusted, and contains no address. It only
-// makes the connector read a provider's grant feed, and only if the registry proves that the provider is accredited.
+// The type notices handles the messages with which vaults announce changes. Such a notice is not trusted, and contains no
+// address. It only makes the connector read a provider's grant feed, and only if the registry proves that the provider is
+// accredited.
 type notices struct {
 	config Config
 	vaults *vaults
@@ -48,7 +49,7 @@ func (n *notices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(status)
 }
 
-// take handles a notice. It returns the HTTP status, and a retry delay if the notice must be sent again.
+// The method take handles a notice. It returns the HTTP status, and a retry delay if the notice must be sent again.
 func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait time.Duration) {
 	n.counts.notices.Add(1)
 	if n.vaults.wake(provider) {
@@ -74,7 +75,8 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	return status, wait
 }
 
-// meet stores a provider if it is accredited, and ignores it otherwise. Storing a provider starts a reader for its grant feed.
+// The method meet stores a provider if it is accredited, and ignores it otherwise. Storing a provider starts a reader for its
+// grant feed.
 func (n *notices) meet(ctx context.Context, provider registry.ID) error {
 	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	switch {

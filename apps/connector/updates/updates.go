@@ -154,7 +154,7 @@ func why(err error) slog.Attr {
 // failures holds the last error of each server that is currently failing.
 type failures struct{ names sync.Map }
 
-// set records a server's result, and reports whether the server has started or stopped failing.
+// The method set records a server's result, and reports whether the server has started or stopped failing.
 func (f *failures) set(name string, err error) bool {
 	if err != nil {
 		_, was := f.names.Swap(name, err)

@@ -21,7 +21,7 @@ import (
 // notice.
 const retries = 5
 
-// vaults runs one grant feed reader for each stored provider.
+// The type vaults runs one grant feed reader for each stored provider.
 type vaults struct {
 	config  Config
 	sources customers.FeedCursorStore
@@ -89,7 +89,7 @@ func (v *vaults) storeAccreditation(ctx context.Context, provider registry.ID) {
 	}
 }
 
-// read fetches a provider's grant feed immediately, and then on each signal from the "wanted" channel.
+// The method read fetches a provider's grant feed immediately, and then on each signal from the "wanted" channel.
 func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan struct{}) {
 	for failed := 0; ctx.Err() == nil; {
 		if wait := v.empty.Take(provider, 1, time.Now()); wait > 0 {
@@ -117,7 +117,7 @@ func (v *vaults) read(ctx context.Context, provider registry.ID, wanted <-chan s
 	}
 }
 
-// fetch reads and stores one page of a provider's grant feed, and reports whether there may be another.
+// The method fetch downloads and stores one page of a provider's grant feed, and reports whether there may be another page.
 func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, err error) {
 	row, used, err := v.sources.Vault(ctx, provider)
 	if err != nil {

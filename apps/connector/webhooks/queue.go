@@ -48,11 +48,11 @@ type customerBacklog struct {
 	element    *list.Element // this backlog's element in a ready list, or nil
 }
 
-// urgent reports whether the backlog contains a revocation.
+// The method urgent reports whether the backlog contains a revocation.
 func (l *customerBacklog) urgent() bool { return l.ids[0] <= l.revocation }
 
-// ready holds the customer backlogs that are waiting for a worker. Urgent backlogs go first, and each list is first in, first
-// out.
+// The type ready holds the customer backlogs that are waiting for a worker. Urgent backlogs go first, and each list is first in,
+// first out.
 type ready struct {
 	urgent, others list.List
 	busy, width    int // the current and the maximum number of busy workers
@@ -178,7 +178,7 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 	}
 }
 
-// next waits for a ready backlog, and returns it with the ID of its first event. It returns nil once ctx has ended.
+// The method next waits for a ready backlog, and returns it with the ID of its first event. It returns nil once ctx has ended.
 func (q *queue) next(ctx context.Context, from *ready) (*customerBacklog, string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -135,7 +135,7 @@ func (s *Sender) Run(ctx context.Context) {
 	})
 }
 
-// run reads the application's outbox into a queue, and delivers its events until ctx ends.
+// The method run reads the application's outbox into a queue, and delivers the events until ctx ends.
 func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	q := newQueue(e.deliver)
 	e.queue.Store(q)
@@ -158,8 +158,8 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	})
 }
 
-// deliver posts one event, and reports whether the event needs no further attempts. If the event must be retried, it also returns
-// the delay that the application requested.
+// The method deliver posts one event, and reports whether the event needs no further attempts. If the event must be retried, the
+// method also returns the delay that the application requested.
 func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time.Duration) {
 	event, err := e.outbox.Event(ctx, id)
 	if errors.Is(err, customers.ErrNotFound) { // the customer has been deleted

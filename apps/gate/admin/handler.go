@@ -87,7 +87,7 @@ func Handler(g *gate.Gate, backup *BackupService) http.Handler {
 	return mux
 }
 
-// writeArray streams a JSON array to w. The callback must call write once for every element.
+// writeArray streams a JSON array to w. The callback "each" must call its argument once for every element.
 func writeArray[V any](w io.Writer, each func(write func(V) error) error) error {
 	out := jsontext.NewEncoder(w)
 	if err := out.WriteToken(jsontext.BeginArray); err != nil {

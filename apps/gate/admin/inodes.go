@@ -6,11 +6,11 @@ import "syscall"
 const inodeWarning = "less than 10% of the inodes under --data are free, and each customer needs at least four: " +
 	"grow the file system, or move the data to one with more inodes"
 
-// inodes counts the inodes of one file system.
+// The type inodes holds the inode counts of one file system.
 type inodes struct{ free, total uint64 }
 
-// known reports whether the file system has an inode limit. Btrfs reports zero counts, and CephFS reports the maximum integer as
-// the free count.
+// The method known reports whether the file system has an inode limit. Btrfs reports zero counts, and CephFS reports the maximum
+// integer as the free count.
 func (n inodes) known() bool { return n.total > 0 && n.free <= n.total }
 
 func (n inodes) freeShare() float64 { return float64(n.free) / float64(n.total) }

@@ -44,8 +44,8 @@ type Monitor struct {
 type health struct {
 	checks readiness.CheckList
 	inodes inodes
-	// reserved is the URL path of the gate's own routes. It is the issuer's path followed by "dcann/". Until the issuer is known,
-	// the path is "/dcann/".
+	// The field "reserved" is the URL path of the gate's own routes. It is the issuer's path followed by "dcann/". Until the
+	// issuer is known, the path is "/dcann/".
 	reserved string
 	at       time.Time
 }
@@ -77,7 +77,7 @@ func (m *Monitor) Run(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	timeutil.RunPeriodically(ctx, readyEvery, func() { m.poll(ctx, g, log) })
 }
 
-// poll runs the gate's readiness checks once, stores the result, and logs new warnings.
+// The method poll runs the gate's readiness checks once, stores the result, and logs new warnings.
 func (m *Monitor) poll(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	asking, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()

@@ -20,7 +20,8 @@ type journals struct {
 	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
 	changeFiles []changeFile
-	// skipped lists the old branches that cannot be decrypted. Each is identified by the path of its last change file.
+	// The field "skipped" lists the old branches that cannot be decrypted. Each is identified by the path of its last change
+	// file.
 	skipped    []string
 	backupTime time.Time // zero if the backup's name has no date
 }
@@ -33,8 +34,8 @@ func (js *journals) isLive(p changeFile) bool {
 	})
 }
 
-// lacking returns one change file for each journal that is missing from js. A journal is present if js has one of its change
-// files, or if js.Live contains all its entries. The given change files must belong to one timeline.
+// The method lacking returns one change file for each journal that is missing from js. A journal is present if js has one of its
+// change files, or if js.Live contains all its entries. The given change files must belong to one timeline.
 func (js *journals) lacking(changeFiles []changeFile) (lacked []changeFile) {
 	for _, ofJournal := range byJournal(changeFiles) {
 		added := slices.ContainsFunc(js.changeFiles, func(p changeFile) bool { return p.JournalOrigin == ofJournal[0].JournalOrigin })

@@ -2,5 +2,6 @@
 // the backups, expires those files, and chooses the backup and the journals for a restore. Package backups has the logic that all
 // servers share.
 //
-// Start with SaveJournal in save.go, and NewRestorePlan in plan.go. The format is in apps/gate/DESIGN.md, "Copies of the journal".
+// Start with BackUpJournalChanges in save.go, and NewRestorePlan in plan.go. The format is in apps/gate/DESIGN.md, "Copies of the
+// journal".
 package gatebackups

@@ -98,8 +98,8 @@ func linkChangeFiles(all []changeFile) changeFileTree {
 	return t
 }
 
-// displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an encrypted file
-// is preferred, because backup jobs write only encrypted files to buckets.
+// The function displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an
+// encrypted file is preferred, because backup jobs write only encrypted files to buckets.
 func displaces(p, older changeFile) bool {
 	if p.IsInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()

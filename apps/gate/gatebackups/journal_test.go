@@ -93,7 +93,7 @@ func (f *journalFixture) journal(of backups.JournalOrigin, entries string) *os.F
 	return file
 }
 
-// copy backs up a journal with the given entries incrementally, and returns the path of the new change file.
+// The method copy makes an incremental backup of a journal with the given entries, and returns the path of the new change file.
 func (f *journalFixture) copy(of backups.JournalOrigin, entries string) string {
 	return f.save(JournalSource{Origin: of}, entries)
 }
@@ -128,7 +128,7 @@ func (f *journalFixture) plan(gate RestoreOptions) (*RestorePlan, error) {
 	return plan, err
 }
 
-// restore plans a restore, and returns "ID HH:MM ENTRIES" for each journal copy that it would replay.
+// The method restore makes a restore plan, and returns "ID HH:MM ENTRIES" for each journal copy that the plan would replay.
 func (f *journalFixture) restore(live ...*os.File) (got []string, _ error) {
 	gate := RestoreOptions{Provider: "a", Replay: slices.Clone(f.replay)}
 	for _, journal := range live {

@@ -18,7 +18,7 @@ import (
 
 // This file chooses the backup and the revocation journals of a gate's restore.
 
-// AcceptJournalCopyFlag is the name of the flag that sets Options.AcceptedCopyTime.
+// AcceptJournalCopyFlag is the name of the flag that sets RestoreOptions.AcceptedCopyTime.
 const AcceptJournalCopyFlag = "accept-journal-copy"
 
 // CancelledInvitationsWarning warns the operator that a restore without the complete revocation journal cancels open invitations.
@@ -39,7 +39,7 @@ type RestoreOptions struct {
 	ServedTimelines []string
 
 	Migrating bool // true for a migration, whose backup is complete and needs no stored journal
-	NoChanges bool // read only the named backup and Replay
+	NoChanges bool // use only the named backup and the files in Replay
 
 	IsTestRestore bool
 
@@ -61,8 +61,8 @@ type RestorePlan struct {
 	choice  *backups.RestoreSelector
 	gate    RestoreOptions
 	sources journals
-	// plain lists the plain copies that the operator named in place of lost journals. A copy's time is its file's modification
-	// time.
+	// The field "plain" lists the plain copies that the operator named in place of lost journals. A copy's time is its file's
+	// modification time.
 	plain   []JournalCopy
 	folders []string // the directories of the plain copies
 	opened  []io.Closer
@@ -355,15 +355,15 @@ func (p *RestorePlan) seemsRetired(c JournalCopy) bool {
 	return !c.Time.IsZero() && c.Time.Before(p.RecoveryPoint.Add(-retiredAfter))
 }
 
-// accepts reports whether the operator has agreed, with AcceptJournalCopyFlag, to treat a journal copy from the given time as
-// complete.
+// The method accepts reports whether the operator has agreed, with AcceptJournalCopyFlag, to treat a journal copy from the given
+// time as complete.
 func (p *RestorePlan) accepts(copied time.Time) bool {
 	return !p.gate.AcceptedCopyTime.IsZero() && !copied.Before(p.gate.AcceptedCopyTime)
 }
 
-// distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy, or if it
-// lacks entries that a stored copy has. Length is no guide: a rolled-back journal may have grown longer than the stored copy. The
-// operator can override the result with AcceptJournalCopyFlag.
+// The method distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy,
+// or if it lacks entries that a stored copy has. Length is no guide: a rolled-back journal may have grown longer than the stored
+// copy. The operator can override the result with AcceptJournalCopyFlag.
 func (p *RestorePlan) distrusts(live *os.File) bool {
 	id, _ := ReadJournalIDFrom(live) // if the file is not a journal, the replay will report the error
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })

@@ -204,7 +204,7 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 	return changeFile{}, nil
 }
 
-// replace stores the given change file in js, in place of the one with the same path.
+// The method replace puts the given change file into js, in place of the one with the same path.
 func (js *journals) replace(changed changeFile) {
 	for i, p := range js.changeFiles {
 		if p.Path() == changed.Path() {

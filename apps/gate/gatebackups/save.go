@@ -17,11 +17,11 @@ import (
 
 // This file stores the next change file of a gate's revocation journal.
 
-// wholeEvery is the longest interval between complete copies of a journal. It limits how many change files SaveJournal must list.
-// That matters for a gate that makes no nightly backups, such as the second gate on a shared store.
+// wholeEvery is the longest interval between complete copies of a journal. It limits how many change files BackUpJournalChanges
+// must list. That matters for a gate that makes no nightly backups, such as the second gate on a shared store.
 const wholeEvery = 26 * time.Hour
 
-// JournalSource describes the live revocation journal that SaveJournal backs up.
+// JournalSource describes the live revocation journal that BackUpJournalChanges reads.
 type JournalSource struct {
 	File    *os.File
 	Origin  backups.JournalOrigin
@@ -48,7 +48,7 @@ type JournalSource struct {
 // journal.
 var ErrNoEarlierJournalCopy = errors.New("the first copy of a journal needs its running gate")
 
-// saver holds the state of one SaveJournal call.
+// saver holds the state of one BackUpJournalChanges call.
 type saver struct {
 	*backups.Output
 	to backups.Destination

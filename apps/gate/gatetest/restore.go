@@ -30,7 +30,7 @@ func (w *World) RestoreRegistry(snapshot *rogue.Registry) {
 	w.publish(func() { w.registry = w.registry.RestoreFromBackup(snapshot) })
 }
 
-// PublishChangesWithKey is like Update, but signs with the given rotation key instead of the first one.
+// PublishChangesWithKey is like PublishChanges, but signs with the given rotation key instead of the first one.
 func (r *Record) PublishChangesWithKey(key jws.PrivateKey) {
 	r.w.publish(func() {
 		r.w.registry.SignAndAppendOperation(key, registry.Content{Act: registry.Update, ID: r.ID, Record: &r.Record})

@@ -233,14 +233,14 @@ func (w *World) LookupCount(recordID registry.ID) int {
 	return w.lookups[recordID]
 }
 
-// Record is a record in the registry. Edit it, and call Update.
+// Record is a record in the registry. Edit it, and call PublishChanges.
 type Record struct {
 	registry.Record
 	ID registry.ID
 	w  *World
 }
 
-// create publishes a new record with one generated key. The key also makes the record's identifier unique.
+// The method create publishes a new record with one generated key. The key also makes the record's identifier unique.
 func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
 	r := &Record{Record: content, w: w}
 	key := testkit.Key()
@@ -340,7 +340,7 @@ func (w *World) NewPassport() Passport {
 	return p
 }
 
-// check fails the test immediately if err is not nil.
+// The method check fails the test immediately if err is not nil.
 func (w *World) check(err error) {
 	w.T.Helper()
 	if err != nil {

@@ -335,7 +335,7 @@ func (is *Invitations) Redeem(t *rows.Txn, passport registry.ID, code string) (_
 	return row.Folders, false, nil
 }
 
-// use records that a passport has redeemed an invitation, and sets that customer's profile.
+// The method use records that a passport has redeemed an invitation, and sets that customer's profile.
 func (is *Invitations) use(t *rows.Txn, passport registry.ID, hash string, row InvitationRow, profile Profile) {
 	row.By = passport
 	row.Redeemed = is.Now().Unix()

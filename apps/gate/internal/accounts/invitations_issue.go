@@ -47,8 +47,8 @@ func (r InvitationRequest) Code(provider registry.ID) string {
 	return r.Secret + "@" + string(provider)
 }
 
-// matches reports whether a stored invitation has r's folders and profile. For a redeemed invitation it ignores the profile,
-// which may have changed since.
+// The method matches reports whether a stored invitation has r's folders and profile. For a redeemed invitation, it ignores the
+// profile, which may have changed since the redemption.
 func (r InvitationRequest) matches(row InvitationRow) bool {
 	return slices.EqualFunc(r.Folders, row.Folders, InvitedFolder.equal) && (r.Profile == row.Profile || row.By != "")
 }

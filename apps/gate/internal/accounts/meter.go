@@ -140,7 +140,7 @@ func (m *UsageMeter) MonthlyStorageScanStages(month string) []storewalk.Stage {
 	record := storewalk.NewRowScanStage(m.store, rows.PrefixAccount, func(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 		for _, e := range page {
 			var a rows.Account
-			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // Held includes the trash
+			if rows.DecodeRow(rows.PrefixAccount+e.Key, e.Value, &a) != nil || a.Held.Bytes > 0 { // a.Held includes the trash
 				m.AddTraffic(registry.ID(e.Key), 0, 0) // adds no traffic, but makes Save write the month's row with its peak
 			}
 		}

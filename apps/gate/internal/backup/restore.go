@@ -164,7 +164,7 @@ type restore struct {
 	changes []func(*rows.Txn) // the pending batch of writes
 }
 
-// change adds a change to the batch, and writes the batch if it is full.
+// The method change adds c to the batch, and writes the batch if it is full.
 func (r *restore) change(ctx context.Context, c func(*rows.Txn)) error {
 	r.changes = append(r.changes, c)
 	if len(r.changes) < 10*rows.PageSize {
@@ -173,7 +173,7 @@ func (r *restore) change(ctx context.Context, c func(*rows.Txn)) error {
 	return r.flush(ctx)
 }
 
-// flush writes the batch in one transaction.
+// The method flush writes the batch in one transaction.
 func (r *restore) flush(ctx context.Context) error {
 	defer func() { r.changes = nil }()
 	return r.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
@@ -195,7 +195,7 @@ func ReadHeader(backup *frames.Reader) (h Header, _ error) {
 	return h, nil
 }
 
-// begin validates the backup's header and the target store, and deletes the rows that a failed restore has left.
+// The method begin validates the backup's header and the target store, and deletes the rows that a failed restore has left.
 func (r *restore) begin(ctx context.Context) error {
 	h, err := ReadHeader(r.backup)
 	if err != nil {

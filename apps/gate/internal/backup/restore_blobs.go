@@ -109,8 +109,8 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// reader returns the blob's content. If the store already has a copy that must be kept, the reader ends with an error rather than
-// io.EOF. That error makes the store discard the upload.
+// The method reader returns an io.Reader for the blob's content. If the store already has a copy that must be kept, that
+// io.Reader ends with an error rather than io.EOF. The error makes the store discard the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		if len(b.backup.Value) == 0 && !b.ended {
@@ -181,7 +181,7 @@ func (l *digestList) add(key string, value []byte) error {
 	return l.lines.AppendLine(0, v.File.Blob+" "+hex.EncodeToString(v.File.SHA256))
 }
 
-// next advances to the given blob, and returns its digest in hexadecimal, or "" if the digest is unknown.
+// The method next advances to the given blob, and returns its digest in hexadecimal, or "" if the digest is unknown.
 func (l *digestList) next(blob string) string {
 	if l.pull == nil {
 		l.pull, l.stop = iter.Pull(l.all)

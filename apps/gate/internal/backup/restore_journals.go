@@ -46,7 +46,7 @@ func readHeaders(live, copies []io.Reader) (journals []journalInput, _ error) {
 	return journals, nil
 }
 
-// replay applies the journals to the restored rows.
+// The method replay applies the journals to the restored rows.
 func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	var inputs []io.Reader
 	for _, j := range journals {
@@ -100,7 +100,7 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	t.Put(rows.KeyCopy, row)
 }
 
-// now returns the time of the restore, which is never before the backup.
+// The method now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
 // pauseIfJournalMissing handles the case where a needed journal was missing or incomplete. The lost entries could be revocations,

@@ -121,7 +121,8 @@ type Tracker struct {
 	Blobs storage.Blobs
 	Now   func() time.Time
 	Log   *slog.Logger
-	// count is the number of damaged files. RecountDamagedFiles updates it to include the files that other gates have found.
+	// The field "count" is the number of damaged files. RecountDamagedFiles updates it to include the files that other gates have
+	// found.
 	count atomic.Int64
 }
 

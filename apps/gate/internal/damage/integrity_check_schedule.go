@@ -123,7 +123,7 @@ func (s *BackgroundIntegrityCheck) measure(ctx context.Context) (size rows.Usage
 	return size, err
 }
 
-// advance checks one page, and saves the position.
+// The method advance checks one page, and saves the position.
 func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.IntegrityCheckProgress) error {
 	s.pace = paceFor(row.Size, s.period)
 	next, failure := s.page(ctx, row.After)

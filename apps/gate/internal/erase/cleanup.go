@@ -57,8 +57,8 @@ func (c *LeftoverDataCleaner) BackgroundScans() []storewalk.Pass {
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
-// pass returns the cleanup pass for the queue with this key prefix. Each run has a random string as its storewalk goal. The run
-// first tags all queued erasures with that string, and then handles only the tagged erasures.
+// The method pass returns the cleanup pass for the queue with this key prefix. Each run of the pass has a random string as its
+// storewalk goal. The run first tags all queued erasures with that string, and then handles only the tagged erasures.
 func (c *LeftoverDataCleaner) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {
@@ -94,7 +94,8 @@ func (c *LeftoverDataCleaner) CleanQueuedErasuresNow(ctx context.Context, queueP
 	return storewalk.RunStages(ctx, c.bind(queuePrefix, func(context.Context) (erasureBatch, error) { return batch, nil }))
 }
 
-// bind returns a queue's cleanup stages as storewalk stages. Each stage gets its batch of erasures from the load callback.
+// The method bind returns a queue's cleanup stages as storewalk stages. Each stage gets its batch of erasures from the "load"
+// callback.
 func (c *LeftoverDataCleaner) bind(queue string, load func(context.Context) (erasureBatch, error)) (stages []storewalk.Stage) {
 	for _, run := range append(c.stagesOf(queue), c.dequeue) {
 		stages = append(stages, func(ctx context.Context, after string, step storewalk.ProgressFunc) error {

@@ -24,7 +24,7 @@ import (
 // passport, and the last receipt tells the company that the grant has ended.
 const keepEndings = 30 * 24 * time.Hour
 
-// erasure removes all rows that belong to one customer. It uses only the store, and can be retried after a failure.
+// An erasure removes all rows that belong to one customer. It uses only the store, and can be retried after a failure.
 type erasure struct {
 	store  rows.Store
 	trash  *trash.Bin

@@ -32,9 +32,9 @@ type Backend interface {
 	hasExactName(ctx context.Context, target rows.FileLocation) (bool, error)
 	// Write serves a holder's PUT or DELETE of a file. The body is nil for a DELETE.
 	Write(w http.ResponseWriter, r *http.Request, target rows.FileLocation, body *uploads.Upload) error
-	// add stores a new file, and keeps it only if done.commit succeeds.
+	// The method add stores a new file, and keeps it only if done.commit succeeds.
 	add(ctx context.Context, target rows.FileLocation, body *uploads.Upload, done *completion) error
-	// remove removes a file permanently, including its versions in the trash.
+	// The method remove deletes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, target rows.FileLocation) error
 	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemainUpstream if it cannot
 	// confirm that the files are gone.
@@ -122,5 +122,5 @@ func ErrorForBackendStatus(httpStatus int) error {
 // completion holds the callbacks with which the caller of Backend.add finishes an upload.
 type completion struct {
 	prepare func()                // runs when the whole content has arrived, outside any transaction
-	commit  func(*rows.Txn) error // runs after prepare, in a transaction under the holder's lock
+	commit  func(*rows.Txn) error // runs after the "prepare" callback, in a transaction under the holder's lock
 }

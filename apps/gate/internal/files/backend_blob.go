@@ -122,7 +122,7 @@ func (s *BlobBackend) ServeFile(w http.ResponseWriter, r *http.Request, target r
 	return nil
 }
 
-// list scans only the rows that match the query's prefix, so its cost does not grow with the folder.
+// The method list scans only the rows that match the query's prefix, so its cost does not grow with the folder.
 func (s *BlobBackend) list(ctx context.Context, at rows.FileLocation, q listQuery) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
@@ -202,7 +202,8 @@ func (s *BlobBackend) Write(w http.ResponseWriter, r *http.Request, target rows.
 	return nil
 }
 
-// preconditions evaluates the conditions of a write by RFC 9110, section 13. The old file is nil if there is none.
+// The function preconditions evaluates the conditions of a write according to RFC 9110, section 13. The old file is nil if there
+// is none.
 func preconditions(h http.Header, old *rows.File) error {
 	if changedSinceRead(h, old) {
 		return grant.Errorf(vault.Precondition, "the file has changed or is gone: read it again")
@@ -248,8 +249,8 @@ func (s *BlobBackend) add(ctx context.Context, at rows.FileLocation, body *uploa
 	return err
 }
 
-// put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a crash
-// leaves nothing behind.
+// The method put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so
+// a crash leaves nothing behind.
 //
 // The argument "given" is the modification time that the holder set, or nil. The argument "check" tests the write's
 // preconditions. The argument "done" holds the callbacks that finish the upload, and may be nil.
@@ -336,7 +337,7 @@ func (s *BlobBackend) quotaFor(t *rows.Txn, at rows.FileLocation) (rows.Account,
 	return a, accounts.QuotaOf(t, s.Limits, at.Holder, s.Now())
 }
 
-// admit checks that f may be stored at the target. It returns the largest size that the quota allows.
+// The method admit checks that f may be stored at the target. It returns the largest size that the quota allows.
 func (s *BlobBackend) admit(t *rows.Txn, at rows.FileLocation, f rows.File, check func(old *rows.File) error) (room int64, _ error) {
 	if err := t.CheckWritable(at); err != nil {
 		return 0, err

@@ -67,7 +67,7 @@ func (p UpstreamBackend) toUpstreamForWrite(ctx context.Context, at rows.FileLoc
 	return p.toUpstream(ctx, at)
 }
 
-// delete deletes a file. The last argument checks the precondition, and may be nil.
+// The method delete removes a file. The last argument checks the precondition, and may be nil.
 func (p UpstreamBackend) delete(ctx context.Context, at rows.FileLocation, check func(*upstream.File) error) error {
 	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
@@ -83,8 +83,8 @@ func (p UpstreamBackend) delete(ctx context.Context, at rows.FileLocation, check
 	return nil
 }
 
-// forward proxies a request to the upstream. The proxy panics with http.ErrAbortHandler if the transfer is interrupted, and
-// forward turns that panic into an error. A part of the response may have been sent by then.
+// The method forward proxies a request to the upstream. If the transfer is interrupted, the proxy panics with
+// http.ErrAbortHandler, and the method turns that panic into an error. A part of the response may have been sent by then.
 func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows.FileLocation) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
@@ -224,7 +224,7 @@ func conditions(h http.Header) func(*upstream.File) error {
 	}
 }
 
-// put uploads a file to the upstream, and records its revision.
+// The method put uploads a file to the upstream, and records the file's revision.
 func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *uploads.Upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
 	remote, err := p.toUpstreamForWrite(ctx, at)

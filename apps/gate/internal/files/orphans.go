@@ -108,7 +108,7 @@ func (o *OrphanFinder) referenced(ctx context.Context) (func(name string) bool, 
 	}, err
 }
 
-// FindMatching returns the orphans among the names for which include returns true.
+// FindMatching returns the orphans whose names the "include" callback accepts.
 func (o *OrphanFinder) FindMatching(ctx context.Context, include func(name string) bool) ([]Orphan, error) {
 	var names []string
 	err := o.EachBlobOrFolder(ctx, "", func(name, _ string) error {
@@ -150,7 +150,7 @@ func (o *OrphanFinder) FindByPassport(ctx context.Context, passport registry.ID)
 		return o.ofPassport(ctx, passport)
 	}
 
-	// Filter during the listing, to save memory. Find checks the remaining names against the rows again.
+	// Filter during the listing, to save memory. FindMatching checks the remaining names against the rows again.
 	referenced, err := o.referenced(ctx)
 	if err != nil {
 		return nil, err

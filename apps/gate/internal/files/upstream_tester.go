@@ -66,7 +66,8 @@ type cachedTest struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	// paging is the largest listing size that was tested. It prevents a quick test from clearing the failure of a full test.
+	// The field "paging" is the largest listing size that was tested. It prevents a quick test from clearing the failure of a
+	// full test.
 	paging int
 }
 

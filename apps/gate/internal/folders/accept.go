@@ -32,8 +32,8 @@ type AcceptanceSubmitter struct {
 	Log       *slog.Logger
 }
 
-// accept submits an acceptance for the public strand of the folder p. It does nothing if the registry already has an acceptance,
-// or if the provider has withdrawn the acceptance.
+// The method accept submits an acceptance for the public strand of the folder p. It does nothing if the registry already has an
+// acceptance, or if the provider has withdrawn the acceptance.
 //
 // A private strand gets no acceptance, because the holder's record hides which provider stores the strand. An acceptance would
 // appear in the log seconds after the strand was added, and so reveal the provider.
@@ -61,7 +61,7 @@ func (ar *AcceptanceSubmitter) accept(ctx context.Context, holder *lookups.Resol
 	return nil
 }
 
-// submit signs an acceptance of a strand, and sends it to the registry of the holder's country.
+// The method submit signs an acceptance of a strand, and sends it to the registry of the holder's country.
 func (ar *AcceptanceSubmitter) submit(ctx context.Context, holder *lookups.ResolvedRecord, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()

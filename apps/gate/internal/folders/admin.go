@@ -202,8 +202,8 @@ func (ps *Service) checkFree(t *rows.Txn, passport registry.ID, folder string) e
 	return ps.Invitations.CheckFolderNotReserved(t, folder)
 }
 
-// claim records in the revocation journal that an upstream folder belongs to a passport. It fails if the journal assigns the
-// folder to another passport.
+// The method claim writes to the revocation journal that an upstream folder belongs to a passport. It fails if the journal
+// assigns the folder to another passport.
 func (ps *Service) claim(t *rows.Txn, passport registry.ID, folder string) error {
 	if !ps.Moves.Upstream {
 		return nil

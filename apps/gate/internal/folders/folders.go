@@ -96,8 +96,8 @@ func (ps *Service) Create(ctx context.Context, holder *lookups.ResolvedRecord, s
 	return holderView(&p, holder.Party), created, err
 }
 
-// add stores a new folder if the quota allows it, and makes the folder's holder a customer. The argument "a" is the holder's
-// account.
+// The method add stores a new folder if the quota allows it, and makes the folder's holder a customer. The argument "a" is the
+// holder's account.
 func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	now := ps.Now()
 	p.Usage = rows.Usage{Places: 1}
@@ -123,7 +123,7 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	a.Customer = true
 	a.Removed = false
 	a.Live.AddOrSubtract(1, p.Usage)
-	a.Held.AddOrSubtract(1, p.Usage) // Held is Live plus the trash
+	a.Held.AddOrSubtract(1, p.Usage) // a.Held is a.Live plus the trash
 	t.PutAccount(p.Holder, a)
 
 	t.Put(rows.PrefixStrandFolder+p.Path, p)
@@ -249,7 +249,7 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, fol
 		"have the files: ask its provider to delete them. Then repeat this step to finish")
 }
 
-// remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.DeletedByProvider,
+// The method remove ends a folder's grants, and moves the folder to the trash. The argument "by" is journal.DeletedByProvider,
 // journal.DeletedByMove, or empty for the holder's own request.
 func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	for {

@@ -147,8 +147,8 @@ func (ms *MoveService) ApplyMoveStep(ctx context.Context, holder *lookups.Resolv
 	return holderView(&p, holder.Party), err
 }
 
-// allow checks a step that would start a move or freeze the source folder. It rejects such a step if the upstream has failed the
-// gate's test. Steps that unfreeze a folder or end a move are always allowed.
+// The method allow checks a step that would start a move or freeze the source folder. It rejects such a step if the upstream has
+// failed the gate's test. Steps that unfreeze a folder or end a move are always allowed.
 func (ms *MoveService) allow(ctx context.Context, holder registry.ID, id string, r vault.PlaceRequest) error {
 	var none vault.End
 	if !ms.Upstream || r.From == none && r.To == none {

@@ -75,7 +75,8 @@ func (r *AcceptanceRenewer) BackgroundScans() []storewalk.Pass {
 	return []storewalk.Pass{all, failed}
 }
 
-// hold returns an error if the gate must not sign acceptances now, for example because it still uses the stolen key.
+// The method hold returns an error if the gate must not sign acceptances now, for example because the gate still uses the stolen
+// key.
 func (r *AcceptanceRenewer) hold(ctx context.Context) error {
 	if err := r.Ownership.CheckMayDelete(ctx); err != nil {
 		return err
@@ -83,7 +84,7 @@ func (r *AcceptanceRenewer) hold(ctx context.Context) error {
 	return r.Provider.RequireActive(ctx)
 }
 
-// visit handles a page of rows whose keys are passport + "/" + path.
+// The method visit handles a page of rows whose keys are passport + "/" + path.
 func (r *AcceptanceRenewer) visit(ctx context.Context, page []rows.KeyValue[rows.RawValue]) error {
 	var workers errgroup.Group
 	workers.SetLimit(reacceptWorkers)
@@ -114,7 +115,7 @@ func (r *AcceptanceRenewer) visitFolder(ctx context.Context, key string) error {
 	})
 }
 
-// accept submits an acceptance for the folder at path, if its strand is public and has no valid acceptance.
+// The method accept submits an acceptance for the folder at path, if the folder's strand is public and has no valid acceptance.
 func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	var p rows.Folder
 	if found, err := r.Store.Read(ctx, rows.PrefixStrandFolder+path, &p); !found || p.Deleted != "" {

@@ -45,8 +45,9 @@ func (nf *Feed) ProcessAllPendingChanges(ctx context.Context) error {
 	return rows.ForEachRow(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
-// count checks the grant named in the row key. If the grant is valid, the row's pending changes are added to the grant's total.
-// If the grant is invalid, the changes are dropped. If its validity cannot be decided now, the changes are left for later.
+// The method count checks the grant named in the row key. If the grant is valid, the row's pending changes are added to the
+// grant's total. If the grant is invalid, the changes are dropped. If its validity cannot be decided now, the changes are left
+// for later.
 func (nf *Feed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	const noTokenKey, noAction = "", "" // check only that the grant is valid
@@ -174,8 +175,8 @@ func (nf *Feed) ReadPage(ctx context.Context, company registry.ID, afterCursor C
 // the clock that was in use during the lost period.
 const clockMargin = time.Minute
 
-// rewind takes a cursor that was issued before a restore, and moves it back to the last receipt before the lost writes. The new
-// cursor must name an existing receipt, or the next page would have Reset set again.
+// The function rewind takes a cursor that was issued before a restore, and moves it back to the last receipt before the lost
+// writes. The new cursor must name an existing receipt, or the next page would have Reset set again.
 func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor {
 	known, _ := strconv.ParseInt(c.restored, 10, 64)
 	from, lost := rollback.ReadLossHistory(t).FirstLossAfter(known)

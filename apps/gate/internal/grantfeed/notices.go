@@ -108,7 +108,7 @@ func (n *Notifier) DeliverNotice(ctx context.Context, company string, newEvents 
 	}
 }
 
-// send makes one attempt. After an error, the caller may retry once retryAfter has passed.
+// The method send makes one attempt to deliver a notice. After an error, the caller may retry once retryAfter has passed.
 func (n *Notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
 	p := n.record(ctx, company)
 	if p.Unproved != nil { // the registry gave no proof of the company's record
@@ -139,7 +139,7 @@ func (n *Notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	return 0, nil
 }
 
-// post sends the request. It follows no redirect, and does not read the response body.
+// The method post sends the request. It follows no redirect, and does not read the response body.
 func (n *Notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
 	defer cancel()

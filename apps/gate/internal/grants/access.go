@@ -212,7 +212,7 @@ func (ac *AccessChecker) RecordRead(ctx context.Context, a *Access) error {
 	return nil
 }
 
-// refresh repeats the check against the current rows.
+// The method refresh repeats the access check against the current rows.
 func (ac *AccessChecker) refresh(ctx context.Context, a *Access) error {
 	return ac.Guard.ReadWithRollbackCheck(ctx, func() error {
 		return ac.Store.View(ctx, func(t *rows.Txn) error { return ac.ReauthorizeInTxn(t, a) })

@@ -112,7 +112,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.ClientSource, ho
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.PartyIfFresh(lookups.MaxProofAge, now)}
 
-	// "check" runs grant.Check for each folder. Its argument is the function that looks up the company's record.
+	// The helper "check" runs grant.Check for each folder. Its argument is the function that looks up the company's record.
 	check := func(resolve func(context.Context, registry.ID) *lookups.ResolvedRecord) error {
 		if !g.Open() {
 			company = gs.Lookups.RefreshIfEpochBelow(ctx, resolve(ctx, g.Grantee.ID), g.Grantee.Epoch)
@@ -172,7 +172,7 @@ func (gs *Service) grantedFolders(ctx context.Context, holder *lookups.ResolvedR
 	return all, err
 }
 
-// add stores a validated grant if the holder's quota allows it, and returns its first receipt.
+// The method add stores a validated grant if the holder's quota allows it, and returns the grant's first receipt.
 func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, company *lookups.ResolvedRecord) (string, error) {
 	name := string(g.Name)
 	a := t.Account(holder.ID)
@@ -259,7 +259,7 @@ func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) boo
 	return old.IsActiveOrPaused() && g.Succeeds(g.Replaces, &old.Content) == nil
 }
 
-// confirm handles a repeated deposit, and returns the grant's first receipt.
+// The method confirm handles a repeated deposit, and returns the grant's first receipt.
 //
 // It also resumes a paused grant. Grants are paused when the store may have lost revocations: after a restore from a backup, or
 // after a rollback (a loss of commits). By depositing the grant again, the holder confirms that it is not revoked.

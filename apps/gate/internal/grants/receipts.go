@@ -27,8 +27,8 @@ type Receipts struct {
 	Guard    *rollback.Guard
 }
 
-// add signs a grant's next receipt, appends it to the holder's and the company's lists, and stores the grant's row. The caller
-// must hold the holder's lock. The company's lock is taken here.
+// The method add signs a grant's next receipt, appends it to the holder's and the company's lists, and stores the grant's row.
+// The caller must hold the holder's lock. The company's lock is taken here.
 func (rl *Receipts) add(t *rows.Txn, name grant.Name, row *rows.Grant, c grant.ReceiptContent) (string, error) {
 	if err := rl.addRestoredReceipt(t, name, row); err != nil {
 		return "", err
@@ -110,7 +110,7 @@ func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.G
 	return err
 }
 
-// next fills in the fields that make c the next receipt of a grant.
+// The method next fills in the fields that make c the next receipt of a grant.
 func (rl *Receipts) next(name grant.Name, row *rows.Grant, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
 	c.V = 1
 	c.Iss = rl.Provider.ID

@@ -30,7 +30,7 @@ type OldGrantPruner struct {
 // companies once.
 const retentionBatch = 20_000
 
-// oldGrant holds the fields of a grant that drop needs.
+// oldGrant holds the fields that are needed to remove a grant.
 type oldGrant struct {
 	holder, company registry.ID // either may be empty
 	expires         int64
@@ -105,9 +105,9 @@ func (rt *OldGrantPruner) dropOld(prefix string,
 	}
 }
 
-// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects every listed grant
-// to have all its receipts. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
-// interrupted removal. The pace function is called for each receipt that is read.
+// The method drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects every
+// listed grant to have all its receipts. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass
+// can finish an interrupted removal. The "pace" callback is called for each receipt that is read.
 func (rt *OldGrantPruner) drop(ctx context.Context, old map[grant.Name]oldGrant, pace func() error) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
@@ -159,9 +159,9 @@ func (rt *OldGrantPruner) dropReceipts(ctx context.Context, id registry.ID, old 
 	return rt.Store.DeleteKeys(ctx, keys)
 }
 
-// drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires. Without that row,
-// somebody could deposit the signed grant again, and undo its revocation. If it is too early to delete the row, drop keeps it and
-// schedules another visit.
+// The method drop deletes a grant's rows. The row with the grant's state must stay until a day after the grant expires. Without
+// that row, somebody could deposit the signed grant again, and undo its revocation. If it is too early to delete the row, the
+// method keeps the row and schedules another visit.
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 	// Delete the grant's count of file changes from the company's grant feed.
 	if c := (rows.GrantChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {

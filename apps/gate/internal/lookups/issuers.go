@@ -39,7 +39,7 @@ func NewIssuerSelector(pv *Provider) *IssuerSelector {
 	return &IssuerSelector{provider: pv, lock: make(chan struct{}, 1)}
 }
 
-// served returns the issuers that are valid now, with the current issuer first.
+// The method served returns the issuers that are valid now, with the current issuer first.
 func (s *IssuerSelector) served() []Issuer {
 	self := s.provider.Identity()
 	if self.Former != "" && s.provider.Now().Before(self.FormerUntil.Time()) {
@@ -118,8 +118,8 @@ func (s *IssuerSelector) IssuerURLForAudience(ctx context.Context, audience stri
 	return served[0].URL
 }
 
-// recheck refreshes the provider's record because a client has used an unknown address. The cause argument is that address.
-// Anybody can trigger a recheck, so lookups are at least a second apart, and waiting requests share one lookup.
+// The method recheck refreshes the provider's record because a client has used an unknown address. The argument "cause" is that
+// address. Anybody can trigger a recheck, so lookups are at least a second apart, and waiting requests share one lookup.
 func (s *IssuerSelector) recheck(ctx context.Context, cause string) {
 	pv := s.provider
 	failure := pv.Lookups.lastFailure(pv.ID.Country())

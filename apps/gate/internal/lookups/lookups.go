@@ -86,8 +86,8 @@ func (p *ResolvedRecord) IsRegistryUnreachable() bool {
 // thief made the change with a stolen key.
 func (p *ResolvedRecord) IsLastChangeFinal(now time.Time) bool { return now.After(p.finalAt) }
 
-// unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
-// registry nodes, so it goes only to the server log.
+// The function unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the
+// addresses of registry nodes, so that error goes only to the server log.
 func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.Error {
 	e := grant.Errorf(reason, "the registry of %s %s", id, map[grant.Reason]string{
 		grant.CountryUnreachable: "gives no recent proof; try again later",
@@ -295,8 +295,8 @@ func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, skipCac
 	return p
 }
 
-// find queries the underlying resolver. It saves the record's keys in the store if they have changed. It also saves them if the
-// stored proof is older than the new proof by storeEvery or more.
+// The method find queries the underlying resolver. It saves the record's keys in the store if they have changed. It also saves
+// them if the stored proof is older than the new proof by storeEvery or more.
 func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeEvery time.Duration) *ResolvedRecord {
 	p := &ResolvedRecord{ID: id}
 	r, err := ps.resolve(ctx, p, fresh)
@@ -360,9 +360,9 @@ func (ps *Resolver) ResolveForBackgroundScan(ctx context.Context, id registry.ID
 	return ps.find(ctx, id, bypassCache, never)
 }
 
-// absent returns the result for a record that the registry proves to be absent. A record never simply disappears: even
-// deactivation and erasure leave a trace in the registry. So if a gate has verified this record before, its absence means that
-// the node is lagging or the registry was restored.
+// The method absent returns the result for a record that the registry proves to be absent. A record never simply disappears: even
+// deactivation and erasure leave a trace in the registry. If a gate has verified this record before, its absence therefore means
+// that the node is lagging or the registry was restored.
 func (ps *Resolver) absent(ctx context.Context, id registry.ID) *ResolvedRecord {
 	var a rows.Account
 	_, err := ps.store.Read(ctx, rows.PrefixAccount+string(id), &a)

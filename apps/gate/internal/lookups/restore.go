@@ -25,7 +25,7 @@ func lostChange(id registry.ID) *grant.Error {
 	return grant.Errorf(grant.Unverifiable, "the registry has lost a change of %s in a restore: its author must sign it again", id)
 }
 
-// resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
+// The method resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
 func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) (*resolver.Result, error) {
 	// The deadline applies only to the resolver, and not to the store. When the deadline passes, the resolver returns its last
 	// proof. The gate then still needs time to check that proof against the store.
@@ -72,8 +72,8 @@ func provedResult(r *resolver.Result, err error) *resolver.Result {
 	return r
 }
 
-// replaces compares two log origins. It reports whether the first has the same country as the second, and a higher timeline
-// number. Either origin may be empty.
+// The function replaces compares two log origins. It reports whether the first has the same country as the second, and a higher
+// timeline number. Either origin may be empty.
 func replaces(later, earlier string) bool {
 	country, timeline := proof.SplitOrigin(later)
 	earlierCountry, earlierTimeline := proof.SplitOrigin(earlier)
