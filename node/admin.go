@@ -173,7 +173,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	}))
 }
 
-// overview gathers everything that "dcann cluster status" shows.
+// The method overview gathers everything that "dcann cluster status" shows.
 func (n *Node) overview(ctx context.Context, s *session) (wire.Overview, error) {
 	// Query the witnesses concurrently, so that their timeout does not add to the other timeouts.
 	loss := make(chan *wire.RestoreLoss, 1)
@@ -219,7 +219,7 @@ func adminJSON[Q any](n *Node, do func(context.Context, *session, Q) (any, error
 	})
 }
 
-// backup streams an archive of the state.
+// The method backup streams an archive of the state.
 func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error {
 	began := time.Now()
 	given := cmp.Or(r.URL.Query().Get("stale"), "false")

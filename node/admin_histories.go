@@ -13,7 +13,8 @@ const (
 	// one call's work.
 	historyCallTime = 2 * time.Second
 
-	// The verification runs for historyBurst, and then pauses for the same time. The pauses limit how long it can delay a lookup.
+	// The verification runs for historyBurst, and then pauses for just as long. The pauses limit how long the verification can
+	// delay a lookup.
 	historyBurst = time.Millisecond
 )
 

@@ -60,8 +60,8 @@ func TestAdminRejectsInvalidClusterVersion(t *testing.T) {
 	}
 }
 
-// The admin API on TCP requires the token, and rejects browsers and foreign Host headers. Otherwise any user of the
-// machine could download a backup, and so could a web page that points its own name at 127.0.0.1 (DNS rebinding).
+// The admin API on TCP requires the token, and rejects browsers and foreign Host headers. Without these checks, any user of the
+// machine could download a backup. So could a web page that points its own host name at 127.0.0.1 (DNS rebinding).
 func TestAdminOverTCPRequiresTokenAndRejectsBrowsers(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.Admin = "127.0.0.1:0" })

@@ -28,7 +28,7 @@ const (
 	guardFile = "last-signed"
 )
 
-// signs reports whether the node has a checkpoint key.
+// The method signs reports whether the node has a checkpoint key.
 func (c Config) signs() bool { return c.CheckpointKey != "" || c.CheckpointSigner != nil || c.Dev }
 
 // logHost returns Config.LogHost, or its default under Config.Dev.
@@ -99,8 +99,8 @@ func createKey(path string) (jws.PrivateKey, error) {
 	return key, vfsutil.Replace(path, text, 0o600)
 }
 
-// nextCheckpointKey returns the log's verifier key if the log belongs to a new timeline and has not yet published a checkpoint.
-// Otherwise it returns "".
+// nextCheckpointKey returns the log's verifier key if the log belongs to a new timeline, and no checkpoint has been published on
+// that timeline yet. Otherwise it returns "".
 func (n *Node) nextCheckpointKey(log state.Log) string {
 	if n.logSigner == nil || log.CurrentPublication() != nil || len(log.EarlierTimelineCheckpoints()) == 0 {
 		return ""

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Validate accepts good settings. For a bad one, its message names the setting or value and what is expected.
+// Validate accepts good settings. For a bad setting, the error names the setting or its value, and says what is expected.
 func TestConfigErrorIdentifiesInvalidSetting(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

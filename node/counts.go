@@ -37,7 +37,8 @@ func countMetrics(out metric.SampleWriter, counts state.RecordCounts) {
 const (
 	countEvery = time.Second      // poll interval while the counts are up to date
 	countRetry = 20 * time.Second // delay after an error
-	// countPauseRatio is how much longer the counting pauses than it works. With 9, it runs a tenth of the time.
+	// countPauseRatio is the ratio of pause time to work time while records are counted. With 9, counting runs a tenth of the
+	// time.
 	countPauseRatio = 9
 )
 

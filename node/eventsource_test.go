@@ -60,7 +60,7 @@ func (s *eventSource) run(ctx context.Context) error {
 	return nil
 }
 
-// read parses one event stream response.
+// The method read parses one event stream response.
 func (s *eventSource) read(res *http.Response) {
 	defer res.Body.Close()
 	data, id := "", s.lastID
@@ -118,7 +118,7 @@ func TestEventSourceMissesNothingAcrossRestart(t *testing.T) {
 		}
 	}
 
-	// create writes a passport, and waits until the page has its event.
+	// The "create" helper writes a passport, and waits until the page has received the passport's event.
 	create := func(n *running) {
 		t.Helper()
 		if _, err := n.client(t).Submit(t.Context(), newPassport(t).Bytes()); err != nil {

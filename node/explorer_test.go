@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// explore polls an explorer page until it contains want, and returns it.
+// The method explore polls an explorer page until the page contains the wanted text. It returns the status and the page.
 func (r *running) explore(t *testing.T, route, want string) (status int, page string) {
 	t.Helper()
 	testkit.RetryUntilOK(t, func() error {

@@ -73,7 +73,7 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 type serverGroup struct {
 	needed  string // for messages: what clients need from the group
 	failing string // for messages: describes a server that does not work
-	// together is the message to show if all servers work but share one machine. It may be empty.
+	// The field "together" is the message to show if all servers work but share one machine. It may be empty.
 	together string
 	hosts    map[string]string                                    // server name -> host
 	works    func(ctx context.Context, name string) (bool, error) // the error may be nil if the status output shows the fault
@@ -180,8 +180,8 @@ func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	return ""
 }
 
-// inspect probes all servers in parallel. It returns three sorted lists: the working servers grouped by machine, the failing
-// servers, and the errors of the failing servers.
+// The method inspect probes all servers in parallel. It returns three sorted lists: the working servers grouped by machine, the
+// failing servers, and the errors of the failing servers.
 func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing, reasons []string) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()

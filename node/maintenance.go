@@ -15,8 +15,8 @@ const diskEvery = 2 * time.Second
 // memoryEvery is how often the node checks whether its state has outgrown the memory limit.
 const memoryEvery = time.Hour
 
-// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space and the memory, and reloads its
-// certificate.
+// The method maintain runs the node's periodic tasks until ctx is done. It watches the free disk space and the memory, and
+// reloads the node's certificate.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.Tick(diskEvery)
 	certificates := time.Tick(httpservice.CertificateCheckInterval)

@@ -68,7 +68,8 @@ func (c Config) hasEnoughMemory(mapBytes int64) bool {
 	return b.blockCache+b.answerCache+requests+baseMemory+mapCopies*mapBytes <= c.MemoryLimit
 }
 
-// neededMemory returns the smallest MemoryLimit that suffices. It has to search for that limit, because the budgets grow with it.
+// neededMemory returns the smallest MemoryLimit that suffices. It has to search for the result, because the budgets grow with the
+// limit.
 func (c Config) neededMemory(mapBytes int64) int64 {
 	const step = 16 << 20
 

@@ -211,8 +211,8 @@ func (l *meshLinks) Call(ctx context.Context, name, method string, request []byt
 	return post(ctx, client, name, method, request)
 }
 
-// post sends one call to the named node and returns the reply. The error wraps peerrpc.ErrRequestNotSent if no connection
-// was established, so that the caller knows that a retry is safe.
+// The function post sends one call to the named node and returns the reply. If no connection was established, the error wraps
+// peerrpc.ErrRequestNotSent. The caller then knows that a retry is safe.
 func post(ctx context.Context, client *http.Client, name, method string, request []byte) ([]byte, error) {
 	connected := false
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected = true }})
@@ -311,7 +311,7 @@ func (c *acceptedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// interrupt makes all reads from streams of other nodes fail. Raft then closes these streams.
+// The method interrupt makes all reads from streams of other nodes fail. Raft then closes these streams.
 func (l *raftLayer) interrupt() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -38,7 +38,7 @@ func newTestAuthority(t *testing.T) testAuthority {
 	return testAuthority{t, t.TempDir(), authority}
 }
 
-// issue makes a certificate for a node and returns the paths of the files that the node needs.
+// The method issue creates a certificate for a node, and returns the paths of the files that the node needs.
 func (h testAuthority) issue(name string) (cert, key, ca string) {
 	h.t.Helper()
 	trusted, _, err := h.authority.PEM()
@@ -78,7 +78,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	return open("a"), open("b")
 }
 
-// connect links two nodes, so that node a can call node b. The handler "answer" serves the calls that b receives.
+// The "connect" helper links two nodes, so that node a can call node b. The handler "answer" serves the calls that b receives.
 func connect(t *testing.T, answer peerrpc.Handler) (a, b peerrpc.Links) {
 	t.Helper()
 	pa, pb := openPeers(t)
@@ -135,8 +135,7 @@ func TestForwardedWritesDoNotStarveOtherCalls(t *testing.T) {
 	}
 }
 
-// Close returns only after the running calls have ended. The node closes its cluster and state next, which those calls
-// still use.
+// Close returns only after the running calls have ended. Those calls use the cluster and the state, which the node closes next.
 func TestClosingPeerLinksWaitsForRunningCalls(t *testing.T) {
 	t.Parallel()
 	gate := make(chan struct{})

@@ -154,7 +154,7 @@ func TestMetricsTable(t *testing.T) {
 // budgetMetric matches a metric in backquotes, and captures its name and its optional label and value.
 var budgetMetric = regexp.MustCompile("`(\\w+)(?:\\{(\\w+)=\"(\\w+)\"\\})?`")
 
-// thousands matches the comma in a number like 4,096.
+// The regexp thousands matches the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
 // TestDocumentedLimitsMatchCode compares the table of budgets in limits.md with the constants of this package. node/api and

@@ -113,7 +113,7 @@ func Open(ctx context.Context, config Config, softwareVersion string, log *slog.
 	return n, nil
 }
 
-// complete validates c and returns it with all defaults.
+// The method complete validates c, and returns c with all defaults applied.
 func (c Config) complete() (Config, error) {
 	if err := c.Validate(); err != nil {
 		return c, err
@@ -226,11 +226,11 @@ func (n *Node) Ready() <-chan struct{} { return n.ready }
 // the caller must call Close. Run and Close may block forever if the disk hangs, so server.Run ends the process after a timeout.
 func (n *Node) Broken() <-chan struct{} { return n.broken }
 
-// CheckLiveness is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded
-// (see cluster.Cluster.CheckAlive), and waits for them until ctx is done.
+// CheckLiveness is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded (see
+// cluster.Cluster.CheckAlive), and waits for them until ctx is done.
 //
-// Without a session, the node counts as alive while it waits for other nodes, and for up to reopenTime while it
-// reopens its data. While it opens its data for the first time, Alive returns an error that says so.
+// Without a session, the node counts as alive while it waits for other nodes, and for up to reopenTime while it reopens its data.
+// While the node opens its data for the first time, CheckLiveness returns an error that says so.
 func (n *Node) CheckLiveness(ctx context.Context) error {
 	if s := n.current.Load(); s != nil {
 		return s.cluster.CheckAlive(ctx)
@@ -241,14 +241,14 @@ func (n *Node) CheckLiveness(ctx context.Context) error {
 	return n.whyNoSession()
 }
 
-// reopening reports whether a session ended less than reopenTime ago.
+// The method reopening reports whether a session ended less than reopenTime ago.
 func (n *Node) reopening() bool {
 	ended := n.sessionEnded.Load()
 	return ended != nil && time.Since(*ended) < reopenTime
 }
 
-// reopenTime is how long a running node may take to reopen its data, for example after it has installed a
-// snapshot. After that time Alive fails, because a restart may help.
+// reopenTime is how long a running node may take to reopen its data, for example after it has installed a snapshot. After that
+// time CheckLiveness fails, because a restart may help.
 const reopenTime = 10 * time.Minute
 
 // Close closes everything that Open opened, in an order that loses no data: Raft, the state, the directory.

@@ -32,14 +32,15 @@ import (
 // waitTimeout limits how long a test waits for an expected event.
 const waitTimeout = testkit.WaitTimeout
 
-// running is a node that a test has started, with the means to stop it.
+// The type running holds a node that a test has started, and the means to stop that node.
 type running struct {
 	*Node
 	stop  context.CancelFunc
 	ended chan error
 }
 
-// TestMain sets the umask so that other users cannot write to the tests' directories, which a node would refuse to use.
+// TestMain sets the umask so that other users cannot write to the tests' directories. A node would refuse to use a directory that
+// other users can write to.
 func TestMain(m *testing.M) {
 	syscall.Umask(0o077)
 	os.Exit(m.Run())
@@ -93,7 +94,8 @@ func (r *running) await(t *testing.T) {
 	}
 }
 
-// launch is like runNode, but does not wait until the node is ready. It calls prepare before the node runs.
+// The function launch is like runNode, but does not wait until the node is ready. It calls the "prepare" callback before the node
+// runs.
 func launch(t *testing.T, change func(*Config), prepare func(*Node)) *running {
 	t.Helper()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20}

@@ -178,8 +178,8 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 }
 
 // lowClusterVersion returns a message if all members support a higher cluster version than the one in use. This can happen after
-// an older backup is restored. The overview must come from a leader that has heard from all members. In all other cases the
-// result is "".
+// an older backup is restored. The result is "" if the cluster version is not low, or if the overview does not come from a leader
+// that has heard from all members.
 func lowClusterVersion(o wire.Overview) string {
 	supported := uint32(state.MaxClusterVersion)
 	for _, member := range o.Nodes {

@@ -124,9 +124,9 @@ func (n *Node) onBadSignature(bad state.BadSignature) {
 		"error", bad.Why)
 }
 
-// onStateBroken stops the cluster when the state can no longer be written. Pebble calls it from inside the failed write, and that
-// write never returns. Node.Close will therefore block, so the process must exit when the channel of Node.Broken is closed. No
-// acknowledged write is lost, because the Raft log has them all.
+// onStateBroken stops the cluster when the state can no longer be written. Pebble calls this method from inside the failed write,
+// and that write never returns. Node.Close will therefore block, so the process must exit when the channel of Node.Broken is
+// closed. No acknowledged write is lost, because the Raft log has them all.
 func (n *Node) onStateBroken(err error) {
 	s := n.current.Load()
 	if s == nil { // the session is still opening, so there is no cluster to report the failure to
@@ -135,7 +135,8 @@ func (n *Node) onStateBroken(err error) {
 	s.cluster.Fail(fmt.Errorf("the files of the state database cannot be written any more: %w", err))
 }
 
-// clusterConfig extends Config.cluster with the fields that need the running node. empty is true if the node has no state.
+// clusterConfig extends Config.cluster with the fields that need the running node. The argument "empty" is true if the node has
+// no state.
 func (n *Node) clusterConfig(empty bool) cluster.Config {
 	var links peerrpc.Network
 	if n.mesh != nil {
@@ -209,8 +210,8 @@ func (n *Node) role(s *session) string {
 	return s.cluster.Role()
 }
 
-// close closes a session, which may be only partly open. Running requests finish, or fail with a shutdown error,
-// before the state is closed.
+// The method close shuts down a session, which may be only partly open. Before the state is closed, running requests finish or
+// fail with a shutdown error.
 func (s *session) close() error {
 	var errs []error
 	s.end()
@@ -336,9 +337,9 @@ func (n *Node) publicHandler() http.Handler {
 	})
 }
 
-// inSession returns a handler that calls handlerFor with the current session, and passes the request to the result. If there is
-// no session, the request waits up to openingWait for one, and then goes to noSession. The request goes to noSession at once if
-// the node is waiting for other nodes, because that wait can be long.
+// inSession returns a handler that serves each request with the handler that handlerFor builds for the current session. If there
+// is no session, the request waits up to openingWait for one, and then goes to noSession. The request goes to noSession at once
+// if the node is waiting for other nodes, because that wait can be long.
 func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {

@@ -96,8 +96,8 @@ func readWitnesses(c Config) (*proof.Trust, error) {
 	return trust, nil
 }
 
-// cosigners maps each witness's name to whether it has cosigned the published checkpoint. It returns nil if there
-// are no witnesses.
+// The method cosigners returns, for each witness's name, whether that witness has cosigned the published checkpoint. It returns
+// nil if there are no witnesses.
 func (n *Node) cosigners(log state.Log) map[string]bool {
 	trust, _ := n.witnessesOf(n.Country())
 	if trust == nil {

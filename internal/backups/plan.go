@@ -84,7 +84,8 @@ func (p *RestorePlan) chooseTimeline(all []Timeline, until time.Time) error {
 			candidates = append(candidates, t)
 		}
 	}
-	// If there is only one timeline, use it anyway. A backup that is dated after --until may still hold only earlier entries.
+	// If there is only one timeline, use it even if its files are dated after --until. Such a backup may still hold only entries
+	// from before that time.
 	if len(candidates) == 0 && len(all) == 1 {
 		candidates = all
 	}

@@ -24,7 +24,7 @@ type machine struct {
 	t         *testing.T
 	data, dir string
 	timeline  lastbackup.Timeline
-	offset    time.Duration // how far its clock is off
+	offset    time.Duration // the error of the machine's clock
 }
 
 func (m *machine) now() time.Time { return time.Now().Add(m.offset) }
@@ -81,18 +81,18 @@ func (n *retentionSimulation) newTimeline(m *machine) {
 // injectAccident sometimes applies a random mishap to m, such as a lost disk or a wrong clock.
 func (n *retentionSimulation) injectAccident(m, other *machine) {
 	switch n.random.IntN(16) {
-	case 0: // its disk is lost
+	case 0: // the disk is lost
 		m.data = n.t.TempDir()
 		n.newTimeline(m)
-	case 1: // its database is restored
+	case 1: // the database is restored
 		n.newTimeline(m)
-	case 2: // it switches to the other machine's database
+	case 2: // m switches to the other machine's database
 		m.timeline = other.timeline
-	case 3: // its clock is off by days
+	case 3: // the clock is off by days
 		m.offset = time.Duration(n.random.IntN(11)-5) * day
-	case 4: // its clock is off by years
+	case 4: // the clock is off by years
 		m.offset = time.Duration(n.random.IntN(8000)-4000) * day
-	case 5, 6, 7: // its clock is corrected
+	case 5, 6, 7: // the clock is corrected
 		m.offset = 0
 	}
 }

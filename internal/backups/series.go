@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// BackupHealth classifies a finished backup, and determines whether older backups may expire because of it. The value is part of
-// the file name, because a later run cannot read the content of an encrypted file.
+// BackupHealth classifies a finished backup. It determines whether that backup can cause older ones to expire. The value is part
+// of the file name, because a later run cannot read the content of an encrypted file.
 type BackupHealth string
 
 // The values of Backup.Condition.
@@ -61,7 +61,7 @@ var (
 
 func safeName(series string) string { return unsafeInName.ReplaceAllString(series, "_") }
 
-// series holds the backups of one server in one store. Its name is the prefix of their file names.
+// series holds the backups of one server in one store. The series name is the prefix of the backups' file names.
 type series struct {
 	store store
 	name  string
@@ -141,8 +141,8 @@ func ParseBackupName(name string) Backup {
 	return Backup{}
 }
 
-// next returns the name and metadata for a new backup. If another backup is dated in the same second, it uses the next free
-// second.
+// next returns the name and metadata for a new backup. If another backup is dated in the same second, the new one is dated in the
+// next free second.
 func (s series) next(now time.Time, result Result, encrypted bool) Backup {
 	made := now.UTC().Truncate(time.Second)
 	for _, b := range s.files {

@@ -113,8 +113,8 @@ func TestBackupTimesOutWhenDirectoryHangs(t *testing.T) {
 	})
 }
 
-// A server can start without backup-dir, and a restore from another location does not need it either. If that directory hangs,
-// neither must wait long.
+// Neither a starting server nor a restore from another location needs backup-dir. They must not wait long if that directory
+// hangs.
 func TestHungBackupDirectoryCausesOnlyBriefDelay(t *testing.T) {
 	defer func() { readDir = os.ReadDir }()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

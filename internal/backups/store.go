@@ -16,7 +16,7 @@ type store interface {
 	// path returns the path or URL of a file, or that of the store for an empty name.
 	path(name string) string
 
-	// list returns, in name order, the files whose names start with prefix and sort later than the last argument.
+	// list returns, in name order, the files whose names start with prefix and sort later than the "after" argument.
 	list(ctx context.Context, prefix, after string) ([]File, error)
 
 	// listOriginals is like list, but for a restore. It returns each file's first version, if the store keeps old versions.
@@ -25,7 +25,8 @@ type store interface {
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
 	// create starts a new file. A bucket needs a large file's name before the file is complete, so it uses earlyName. A directory
-	// uses the "kind" argument as the prefix of the temporary name. The last argument is an estimate of the file's size, or 0.
+	// uses the "kind" argument as the prefix of the temporary name. The "expected" argument is an estimate of the file's size, or
+	// 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove deletes a file. It returns nil if the file does not exist.

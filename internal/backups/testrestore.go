@@ -23,8 +23,8 @@ type TestRestore struct {
 	Dir    string // the scratch directory
 	Report func(found TestRestoreResult, dir string, took time.Duration) error
 
-	// Unattended makes the test restore check the data's age, and remove the copy afterwards. The next four fields apply only if
-	// it is set.
+	// If Unattended is set, Run checks the age of the data, and removes the copy afterwards. The next four fields apply only in
+	// that case.
 	Unattended  bool
 	MaxAge      time.Duration // overrides each RecoveryPoint.MaxAge
 	Began       time.Time     // ages are measured from this time; set it before listing the files
@@ -53,8 +53,8 @@ type RegistryTestRestoreMetrics struct {
 	OmittedWrites int // writes in the backup files that the restore has left out
 }
 
-// Run prepares the scratch directory, calls restore with its path, and reports the result. If restore fails, Run empties the
-// directory. productionDataDir may be empty.
+// Run prepares the scratch directory, passes its path to the "restore" callback, and reports the result. If the callback fails,
+// Run empties the directory. productionDataDir may be empty.
 func (r *TestRestore) Run(ctx context.Context, productionDataDir string, restore restoreFunc) error {
 	if r.free == nil {
 		r.free = vfsutil.FreeBytes
@@ -140,7 +140,8 @@ func (r *TestRestore) watchSpace(parent context.Context, dir string) (_ context.
 	}
 }
 
-// scratchPath returns the absolute path of r.Dir. It fails if that path overlaps data, which is the server's data directory.
+// scratchPath returns the absolute path of r.Dir. It fails if that path overlaps the server's data directory, which is the "data"
+// argument.
 func (r *TestRestore) scratchPath(data string) (string, error) {
 	if r.Dir == "" {
 		return "", errors.New("the value is empty: expected a scratch directory")

@@ -84,7 +84,7 @@ func (c Cause) rank() int {
 	return len(table)
 }
 
-// Of returns the cause of err, which may be nil.
+// Of returns the cause of err. The caller may pass a nil error.
 func Of(err error) Cause {
 	if err == nil {
 		return ""

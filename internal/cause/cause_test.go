@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// published lists the released codes, which programs may rely on. Add a new cause here when it is released.
+// The constant published lists the cause codes of past releases. Programs may rely on these codes. Add a new cause here when it
+// is released.
 const published = `outcome-unknown disk-full disk-quota read-only-disk permission-denied not-permitted disk-error
 too-many-files no-such-path not-directory is-directory file-missing file-empty file-damaged
 certificate-expired certificate-untrusted certificate-name certificate-invalid own-certificate-expired

@@ -22,7 +22,7 @@ func wantOnly(t *testing.T, path, content string) {
 	}
 }
 
-// Neither a second Create nor a write that fails halfway changes the file, or leaves a temporary one.
+// A second Create, or a write that fails halfway, must not change the file or leave a temporary file behind.
 func TestFailedWriteKeepsOldFile(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "f")

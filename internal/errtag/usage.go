@@ -22,5 +22,5 @@ func Usage(err error) error {
 	return UsageError{Err: err}
 }
 
-// Usagef returns a usage error with this text.
+// Usagef formats a message like fmt.Errorf, and passes the error to Usage.
 func Usagef(format string, args ...any) error { return Usage(fmt.Errorf(format, args...)) }

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/outbound"
 )
 
-// PublicCause returns the fixed public text for the cause of err, which names no path, host or person. It returns "" if err is nil or
-// has no cause. See package cause for how an error gets a cause.
+// PublicCause returns the fixed public text for the cause of err. That text names no path, host or person. PublicCause returns ""
+// if err is nil or has no cause. See package cause for how an error gets a cause.
 func PublicCause(err error) string { return cause.Of(err).Error() }
 
 // PublicCauseOrLogHint is like PublicCause, but refers the reader to the server log if the cause is unknown. Use it only for errors

@@ -195,7 +195,7 @@ func remoteErrors(t *testing.T) []causeCase {
 	}
 }
 
-// reworded wraps an error and replaces its message.
+// The type reworded wraps an error and replaces its message.
 type reworded struct{ error }
 
 func (reworded) Error() string   { return "other words" }

@@ -22,7 +22,8 @@ const LockFileOpenFlags = os.O_RDWR | os.O_CREATE | noFollow
 // ids holds a file's owner, group and hard link count.
 type ids struct{ uid, gid, links int }
 
-// guest returns the owner of dir, and reports whether this process runs as root while dir belongs to another user.
+// The function guest returns the owner of dir. It also reports whether this process runs as root while dir belongs to another
+// user.
 func guest(dir string) (ids, bool) {
 	info, err := os.Stat(dir)
 	if err != nil || os.Geteuid() != 0 {
@@ -45,7 +46,7 @@ func ChownToDirOwner(path string) {
 	}
 }
 
-// CopyOwnership gives path the owner and group of sourceFile, the file that it will replace.
+// CopyOwnership gives path the owner and group of sourceFile. sourceFile describes the file that path will replace.
 func CopyOwnership(path string, sourceFile fs.FileInfo) error {
 	info, err := os.Lstat(path)
 	if err != nil {

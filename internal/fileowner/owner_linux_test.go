@@ -42,7 +42,7 @@ func serviceDir(t *testing.T) string {
 	return dir
 }
 
-// asService runs do with the file permissions of the user "nobody", on an OS thread that exits afterwards.
+// asService runs the callback with the file permissions of the user "nobody", on an OS thread that exits afterwards.
 func asService(do func() error) error {
 	result := make(chan error)
 	go func() {
@@ -53,7 +53,7 @@ func asService(do func() error) error {
 	return <-result
 }
 
-// publish locks a zone directory and writes its timestamp file, as the zone's keeper does.
+// The function publish locks a zone directory and writes its timestamp file, as the zone's keeper does.
 func publish(dir, text string) error {
 	unlock, err := federation.Dir(dir).Lock(0o755)
 	if err != nil {

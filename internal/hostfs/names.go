@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// ValidRelativePath reports whether this system can store a file below a directory under exactly this name, which may have slashes.
+// ValidRelativePath reports whether this system can store a file below a directory under exactly the given name. The name may
+// contain slashes.
 func ValidRelativePath(name string) bool {
 	if runtime.GOOS == "windows" && !validOnWindows(name) {
 		return false

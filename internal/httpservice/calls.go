@@ -16,7 +16,7 @@ import (
 // AdminRequestLogMessage is the log message for every request to the admin socket.
 const AdminRequestLogMessage = "operator's call"
 
-// polled lists the read-only paths that monitoring systems poll.
+// The variable polled lists the read-only paths that monitoring systems poll.
 var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 
 // LogAdminRequests makes s log each admin request when it ends, with the caller, the method and path, and the outcome. Health
@@ -77,7 +77,7 @@ func callerOf(c net.Conn) []any {
 	return []any{"from", c.RemoteAddr().String()}
 }
 
-// call wraps an admin request's ResponseWriter, and collects the details for its log line.
+// The type call wraps an admin request's ResponseWriter, and collects the details for the request's log line.
 type call struct {
 	http.ResponseWriter
 	status   int
@@ -112,7 +112,7 @@ type callLog struct {
 	next http.Handler
 	log  *slog.Logger
 
-	// strangers rate-limits the log lines for unauthorised requests. Otherwise any local user could flood the log with such
+	// This limiter applies to the log lines for unauthorised requests. Without it, any local user could flood the log with such
 	// requests, and push out the lines about the operator's requests.
 	strangers requestlog.LogRateLimiter
 }

@@ -51,7 +51,7 @@ func loggedCalls() (s *http.Server, lines *bytes.Buffer) {
 }
 
 // Each admin request produces one short log line, without its query, body or token. Metrics scrapes and health probes are not
-// logged (want is empty), unless the caller is unauthenticated.
+// logged, unless the caller is unauthenticated. An empty "want" means that no line is expected.
 func TestAdminRequestsAreLoggedWithoutSecrets(t *testing.T) {
 	t.Parallel()
 	tests := []struct{ method, target, level, want string }{

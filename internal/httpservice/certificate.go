@@ -32,7 +32,7 @@ type keyPair struct {
 func newKeyPair(pair tls.Certificate) *keyPair {
 	var others []*x509.Certificate
 	for _, der := range pair.Certificate[1:] {
-		// Skip a certificate that Go cannot parse, because other TLS clients may still accept it.
+		// Skip a certificate that Go cannot parse, but do not fail. Other TLS clients may still accept that certificate.
 		if cert, err := x509.ParseCertificate(der); err == nil {
 			others = append(others, cert)
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// selfSigned writes a certificate with the serial number 1 and its key, and opens them.
+// selfSigned writes a key and a certificate, and opens the pair. The certificate's serial number is 1.
 func selfSigned(t *testing.T) (c *ReloadingCertificate, certFile, keyFile string) {
 	t.Helper()
 	dir := t.TempDir()

@@ -107,7 +107,7 @@ func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	return n, away
 }
 
-// Callers of add and remove must hold c.mu.
+// The caller of c.add or c.remove must hold c.mu.
 func (c *LimitedListener) add(n *connection) {
 	c.open[n] = struct{}{}
 	for _, group := range n.from {

@@ -28,8 +28,7 @@ func startLimitedServer(t *testing.T, maxConns int, exempt bool) (c *LimitedList
 	return startWrappedServer(t, maxConns, exempt, func(l net.Listener) net.Listener { return l })
 }
 
-// startWrappedServer is like startLimitedServer, but wrap can put a listener, such as one for TLS, between the server and its
-// connections.
+// startWrappedServer is like startLimitedServer, but passes the listener through the "wrap" callback, for example to add TLS.
 func startWrappedServer(t *testing.T, maxConns int, exempt bool, wrap func(net.Listener) net.Listener) (c *LimitedListener, gate chan struct{}) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -258,7 +257,7 @@ func TestClosingActiveConnectionsLeavesIdleOnesOpen(t *testing.T) {
 	}
 }
 
-// An IPv6 /48 has 65,536 networks to connect from, but must not be able to take all of the server's connections.
+// An IPv6 /48 contains 65,536 networks. Its clients must not be able to take all of the server's connections.
 func TestConnectionsAreLimitedPerIPv6Site(t *testing.T) {
 	t.Parallel()
 

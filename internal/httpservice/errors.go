@@ -26,8 +26,8 @@ func ClassifyOpenError(nameInErrors string, err error) error {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return fmt.Errorf("%s is %w", nameInErrors, ErrAddressInUse)
-	// Just after boot, the IP address or DNS may not be up yet. Report Unavailable rather than Invalid, so that the service
-	// manager restarts the server. It would not do so for an invalid configuration.
+	// Just after boot, the IP address or DNS may not be up yet. Report Unavailable, so that the service manager restarts the
+	// server. The service manager does not restart a server after an Invalid error.
 	case errors.Is(err, pemfile.ErrKeyMismatch), errors.Is(err, syscall.EADDRNOTAVAIL), lookup != nil && !lookup.IsNotFound:
 		return registry.Errorf(registry.Unavailable, "%v", err)
 	}

@@ -6,13 +6,14 @@ import (
 )
 
 // HandlerTracker tracks running request handlers, so that shutdown can wait for them. http.Server.Close closes the connections
-// but leaves the handlers running. If one of them read the state database after it was closed, the process would crash.
+// but leaves the handlers running. If a handler read from the state database after the database was closed, the process would
+// crash.
 type HandlerTracker struct {
 	running sync.RWMutex // each handler holds a read lock while it runs
 	over    bool         // guarded by the "running" lock
 }
 
-// Run calls handle and returns true. After Shutdown it returns false and does not call handle.
+// Run calls the "handle" callback and returns true. After Shutdown, Run skips the callback and returns false.
 func (h *HandlerTracker) Run(handle func()) bool {
 	h.running.RLock()
 	defer h.running.RUnlock()

@@ -24,7 +24,8 @@ type DirLock struct {
 	killed   bool // the previous process exited without releasing the lock
 }
 
-// running follows the process ID in the lock file while the lock is held. Release removes this suffix.
+// The constant running is the suffix that follows the process ID in the lock file while the lock is held. Release removes the
+// suffix.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked the directory, and
@@ -54,7 +55,7 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	return l, nil
 }
 
-// write replaces the content of the lock file. The content is only used in messages, so errors are ignored.
+// The method write replaces the content of the lock file. The content is only used in messages, so errors are ignored.
 func (l *DirLock) write(text string) {
 	if f, err := os.OpenFile(l.file.Path(), fileowner.LockFileOpenFlags|os.O_TRUNC, 0o600); err == nil {
 		_, _ = f.WriteString(text)
@@ -69,9 +70,9 @@ func (l *DirLock) WarnIfLastShutdownUnclean(log *slog.Logger) {
 	}
 }
 
-// checkOwn ensures that other users cannot replace files in the data directory. If they have write permission, checkOwn removes
-// that permission and logs a warning. This process may be unable to change the mode, for example on a volume that root created
-// for a group. In that case the group keeps its permission.
+// checkOwn ensures that other users cannot replace files in the data directory. If other users have write permission, checkOwn
+// removes that permission and logs a warning. This process may be unable to change the mode, for example on a volume that root
+// created for a group. In that case the group keeps its permission.
 //
 // checkOwn rejects:
 //   - a directory that remains world-writable;

@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Service is a locked data directory, and a listener with its limits and its certificate. Call NewWithDirLock, Listen, Serve and
-// Close, in this order.
+// Service combines a locked data directory, a listener with connection limits, and a certificate. Call NewWithDirLock, Listen,
+// Serve and Close, in this order.
 type Service struct {
 	Descriptors int // the process's open file limit
 

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// TrustFile reads a trust file without parsing it. It normalises all whitespace, which is safe because no token in a trust file
-// contains any.
+// TrustFile reads a trust file without parsing it. It normalises all whitespace. That is safe because tokens in a trust file
+// never contain whitespace.
 func TrustFile(path string) ([]byte, error) {
 	text, err := ReadFile(path, proof.MaxTrust)
 	if err != nil {

@@ -16,8 +16,8 @@ func fold(name string) string {
 	}, lower(TrimSpaceAndQuotes(name)))
 }
 
-// ParseChoice returns the valid value that matches userInput, ignoring case, quotes, whitespace, hyphens and underscores. The error
-// lists the valid values and suggests the closest. It does not include the input.
+// ParseChoice returns the valid value that matches userInput, ignoring case, quotes, whitespace, hyphens and underscores. The
+// error lists the valid values and suggests the closest, but does not include the input.
 func ParseChoice(userInput string, choices ...string) (string, error) {
 	if i := slices.IndexFunc(choices, func(v string) bool { return fold(v) == fold(userInput) }); i >= 0 {
 		return choices[i], nil

@@ -16,7 +16,7 @@ var (
 	thousands = regexp.MustCompile(`(^|[^\d.])[1-9]\d{0,2}[.,]\d{3}($|\D)`)
 )
 
-// spaced trims a value, and replaces each run of whitespace in it with one space.
+// The function spaced trims a value, and replaces each run of whitespace in the value with one space.
 func spaced(userInput string) string {
 	return strings.Join(strings.FieldsFunc(TrimSpaceAndQuotes(userInput), isBlank), " ")
 }
@@ -97,13 +97,13 @@ func ParseSize(userInput string) (int64, error) {
 	return n, nil
 }
 
-// times returns number multiplied by unit. The number must come from a match of the quantity pattern.
+// The function times multiplies a number by its unit. The number must come from a match of the regexp "quantity".
 func times(number string, unit int64) *big.Rat {
 	n, _ := new(big.Rat).SetString(number)
 	return n.Mul(n, big.NewRat(unit, 1))
 }
 
-// whole rounds r down, and reports whether the result fits in an int64.
+// The function whole rounds r down, and reports whether the result fits in an int64.
 func whole(r *big.Rat) (n int64, fits bool) {
 	rounded := new(big.Int).Quo(r.Num(), r.Denom())
 	return rounded.Int64(), rounded.IsInt64()

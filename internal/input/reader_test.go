@@ -151,8 +151,8 @@ func TestJSONErrorIncludesLineAndCause(t *testing.T) {
 		URLs     []string `json:"urls"`
 	}
 
-	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string, Unmarshal
-	// replaces a no-break space with a plain one, whereas the NormaliseJSON function changes nothing.
+	// Pasted JSON may have no-break (U+00A0) and zero-width (U+200B) spaces between its tokens. Inside a string,
+	// DecodeHandwrittenJSON replaces a no-break space with a plain one, whereas NormaliseJSON changes nothing.
 	var e entry
 	if err := DecodeHandwrittenJSON([]byte("{\u00a0\"operator\":\u200b\"a\\\"\u00a0b\u200c\"}"), &e); err != nil || e.Operator != "a\" b\u200c" {
 		t.Errorf("got %q, %v, want a plain space, and the mark", e.Operator, err)

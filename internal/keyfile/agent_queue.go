@@ -23,15 +23,16 @@ type agentQueue struct {
 	slots chan struct{} // semaphore for the calls in flight at the agent
 
 	mu       sync.Mutex
-	admitted int           // calls that hold a slot or are waiting for one
-	moved    time.Time     // when the agent last signed or a call last found the queue empty
+	admitted int // calls that hold a slot or are waiting for one
+	// The time of the agent's last signature, or of the last call that found the queue empty, whichever is later.
+	moved    time.Time
 	interval time.Duration // the average time for one signature
 }
 
 func newAgentQueue() *agentQueue { return &agentQueue{slots: make(chan struct{}, maxAgentCalls)} }
 
-// do queues a call to sign, and waits at most timeout for the result. After a timeout, a call that has started continues in the
-// background until the agent responds.
+// The method do queues a call of the "sign" callback, and waits at most timeout for the result. After a timeout, a call that has
+// started continues in the background until the agent responds.
 func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byte, error)) ([]byte, error) {
 	if !q.admit(timeout) {
 		return nil, ErrAgentBusy

@@ -44,10 +44,10 @@ func (a *slowAgent) drain() {
 	a.work.Wait()
 }
 
-// outcomes counts the results of calls.
+// The type outcomes counts the results of calls.
 type outcomes struct{ signed, busy, failed atomic.Int64 }
 
-// load starts calls at intervals of "pause", for the duration given by "length". It then waits for all calls to end.
+// The function load starts calls at intervals of "pause", for the duration given by "length". It then waits for all calls to end.
 func load(q *agentQueue, a *slowAgent, pause, length time.Duration) *outcomes {
 	o := new(outcomes)
 	var calls sync.WaitGroup

@@ -42,7 +42,7 @@ func newKeys() []crypto.Signer {
 	return []crypto.Signer{ed, must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}
 }
 
-// formats returns a key in each supported file format, encoded by other libraries.
+// The function formats returns a key in each supported file format. Other libraries do the encoding.
 func formats(key crypto.Signer) map[string]string {
 	pkcs8 := must(x509.MarshalPKCS8PrivateKey(key))
 	spki := must(x509.MarshalPKIXPublicKey(key.Public()))

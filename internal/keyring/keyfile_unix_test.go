@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A user's own key file must be private. One that root provides, as Kubernetes does, may also be read by its group.
+// A user's own key file must be private. If root provides the file, as in Kubernetes, the file may also be group-readable.
 func TestKeyFileMayBeGroupReadableOnlyIfRootOwnsIt(t *testing.T) {
 	for mode, want := range map[fs.FileMode]struct{ ownTooOpen, rootsTooOpen bool }{
 		0o600: {},

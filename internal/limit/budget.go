@@ -34,8 +34,8 @@ type ResourceBudget struct {
 	held map[netip.Prefix]int64 // keyed by /32, /64 and /48; has no zero entries
 }
 
-// Acquire reserves units for a client. The caller returns them with Release. The error's kind is Quota if the client already
-// holds some units and would exceed its share. For any other rejection it is Unavailable.
+// Acquire reserves units for a client. The caller must give the units back with Release. The error's kind is Quota if the client
+// already holds some units and would exceed its share. For any other rejection, the kind is Unavailable.
 func (b *ResourceBudget) Acquire(client ClientSource, units int64) error {
 	return b.takeOf(b.Total, client, units)
 }

@@ -15,7 +15,7 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 	t.Parallel()
 	const total = 1000
 
-	// fill takes all that one source can get.
+	// The function fill acquires as many units as one client can get.
 	fill := func(b *ResourceBudget, from ClientSource) (got int64) {
 		for b.Acquire(from, 1) == nil {
 			got++
@@ -42,7 +42,7 @@ func TestBudgetReservesCapacityForNewClients(t *testing.T) {
 		}
 	}
 
-	// A client with a /48 has 65,536 /64 networks, each of which is limited like one address. Together they get only
+	// A /48 contains 65,536 networks of size /64, and each of them is limited like one address. Together they get only
 	// wire.SiteShares times an address's share.
 	b := &ResourceBudget{Total: total, Share: 10, Refuse: func(k registry.Kind) error { return registry.Errorf(k, "refused") }}
 	for i := range 200 {

@@ -130,7 +130,8 @@ func (b *TokenBuckets[K]) AllowLogLine(key K, now time.Time) (dropped int, ok bo
 	return e.dropped, true
 }
 
-// Refund returns tokens to a bucket. A negative number charges that many, up to a debt of burst.
+// Refund returns tokens to a bucket. A negative number takes that many tokens instead, but the bucket's debt never exceeds its
+// burst size.
 func (b *TokenBuckets[K]) Refund(key K, tokens float64, now time.Time) {
 	s := b.shard(key)
 	s.mu.Lock()
@@ -161,7 +162,7 @@ func (b *TokenBuckets[K]) shard(a K) *bucketShard[K] {
 	return &b.shards[maphash.Comparable(b.seed, a)%bucketShards]
 }
 
-// fill returns the key's bucket, with the tokens that it has gained up to now. The caller holds s.mu.
+// The method fill returns the key's bucket, with the tokens that the bucket has gained up to now. The caller holds s.mu.
 func (b *TokenBuckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
 	e, ok := s.entries[a]
 	if !ok {
@@ -181,8 +182,8 @@ func (b *TokenBuckets[K]) refill(e bucket, now time.Time) bucket {
 	return e
 }
 
-// forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most tokens. An
-// address that is over its limit has the fewest tokens. Even a flood of other addresses therefore evicts that address last.
+// The method forget evicts one entry to make room. It samples up to 16 entries in map order, and evicts the one with the most
+// tokens. An address that is over its limit has the fewest tokens, so it is evicted last, even during a flood of other addresses.
 func (b *TokenBuckets[K]) forget(s *bucketShard[K], now time.Time) {
 	var victim K
 	most := -b.burst - 1

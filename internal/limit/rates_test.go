@@ -88,8 +88,8 @@ func TestRateLimiterDoesNotEvictThrottledAddress(t *testing.T) {
 	}
 }
 
-// A /48 contains 65,536 /64 networks, each of which is limited like one address. Together they must get only a few times an
-// address's limit.
+// A /48 contains 65,536 networks of size /64, and each of them is limited like one address. Together they must get only a few
+// times an address's limit.
 func TestRateLimitAppliesToWholeIPv6Site(t *testing.T) {
 	t.Parallel()
 	r := NewRateLimiter(1, 2) // an address gets 1 token a second, and a burst of 2

@@ -21,7 +21,7 @@ type OutageTracker struct {
 
 	mu      sync.Mutex
 	servers map[string]outage
-	// items gives each failing item its own retry window, which the success of another item does not reset.
+	// Each failing item also has its own retry window. The success of another item does not reset that window.
 	items map[string]outage
 }
 

@@ -83,10 +83,10 @@ func qualityOf(value string) float64 {
 	return 1
 }
 
-// specificity ranks how closely w matches a media type, from 0 (no match) to 4 (exact match).
+// The method specificity ranks how closely w matches a media type, from 0 (no match) to 4 (exact match).
 //
-// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. The exception
-// is such an element with quality 0. It rejects only the variant with those parameters, and does not match the plain type.
+// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. But an element
+// with parameters and quality 0 does not match the plain type, because it rejects only the variant with those parameters.
 func (w *acceptElement) specificity(mediaType string) int {
 	major, _, _ := strings.Cut(mediaType, "/")
 	switch {
@@ -108,7 +108,8 @@ type mediaMatch struct {
 	rank int // the element's specificity; 0 if no element matches
 }
 
-// beats orders matches by quality, then by specificity, then by position in the header.
+// The method beats reports whether m is a better match than other. It compares quality, then specificity, then position in the
+// header.
 func (m mediaMatch) beats(other mediaMatch) bool {
 	if m.quality != other.quality {
 		return m.quality > other.quality

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// unchanging is a stub RecordSource for which every cached response is current.
+// The type unchanging is a stub RecordSource for which every cached response is current.
 type unchanging struct{ RecordSource }
 
 func (unchanging) Current(*view.ChangeStamp, *view.Proof) bool { return true }

@@ -57,7 +57,8 @@ type timedBody struct {
 	silenceLeft time.Duration // remaining allowance, at most maxSilence
 	timeout     time.Duration // for the whole body
 	timeLeft    time.Duration // remaining part of timeout
-	// memory is optional. Each byte that is read reserves two bytes in it: one for the buffer, and one for the parsed form.
+	// The memory reservation is optional. Each byte that is read reserves two bytes: one for the buffer, and one for the parsed
+	// form.
 	memory *limit.Reservation
 }
 
@@ -150,7 +151,7 @@ func BodyReadError(err error) error {
 	return InvalidRequestf("the request body could not be read: the connection failed")
 }
 
-// quoted quotes a client's input for an error message, and truncates it to 80 bytes.
+// The function quoted prepares a client's input for an error message: it truncates the input to 80 bytes, and adds quotes.
 func quoted(s string) string {
 	if len(s) > 80 {
 		return strconv.Quote(s[:80]) + "…"

@@ -15,7 +15,8 @@ const (
 	PendingBodyBytes   = 8 << 10 // reserved in place of RequestBytes until the body has arrived
 )
 
-// cost is how much a request consumes of its client's rate limit, and how many bytes it reserves in the memory budget.
+// The type cost says how much of its client's rate limit a request consumes, and how many bytes the request reserves in the
+// memory budget.
 type cost struct {
 	requests float64
 	bytes    int64

@@ -53,9 +53,9 @@ func (s *Resources) newChunkCompressor(coding string, from limit.ClientSource) *
 	return p
 }
 
-// compress acquires the semaphore, calls step, and returns the compressed bytes. step writes to the compressor, flushes it or
-// closes it. The bytes are valid until the next call. If the machine is overloaded, compress pauses before it releases the
-// semaphore.
+// The method compress acquires the semaphore, calls the "step" callback, and returns the compressed bytes. The callback writes to
+// the compressor, flushes it or closes it. The bytes are valid until the next call of compress. If the machine is overloaded,
+// compress pauses before it releases the semaphore.
 func (p *chunkCompressor) compress(step func(compressor) error) ([]byte, error) {
 	p.resources.CompressTokens <- struct{}{}
 	defer func() { <-p.resources.CompressTokens }()

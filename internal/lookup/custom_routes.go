@@ -22,7 +22,7 @@ func (s *Server) HandleStaticFiles(path string, handle func(http.ResponseWriter,
 
 func (s *Server) customRoute(path string, handle func(http.ResponseWriter, *http.Request) error) *Route {
 	return s.AddRoute([]string{http.MethodGet, http.MethodHead}, path, func(c *echo.Context) error {
-		c.Response().Header()["Cache-Control"] = ValueNoStore // handle may override this
+		c.Response().Header()["Cache-Control"] = ValueNoStore // the handler may override this header
 		return handle(c.Response(), c.Request())
 	})
 }

@@ -51,7 +51,7 @@ func (s *resolveHandlers) dereference(c *echo.Context, req *resolution, v *view.
 	return s.send(c, newRenderedDocument(form.contentType, body, v, now), at)
 }
 
-// dereferenced wraps the document, or a part of it, in a dereferencing result (wire.Dereferencing).
+// The function dereferenced wraps the document, or a part of it, in a dereferencing result (wire.Dereferencing).
 func dereferenced(content []byte, v *view.Record, now registry.Millis) []byte {
 	body := make([]byte, 0, len(content)+512)
 	body = append(body, `{"dereferencingMetadata":{"contentType":"`+wire.TypeDID+`"},"contentStream":`...)
@@ -89,11 +89,11 @@ func redirect(c *echo.Context, location string, at FreshnessHeaders) {
 	c.Response().WriteHeader(http.StatusSeeOther)
 }
 
-// locate resolves ref against endpoint (RFC 3986), and appends fragment if it is not empty. endpoint is an absolute URL whose
-// path ends in "/".
+// The function locate resolves ref against endpoint (RFC 3986), and appends fragment if it is not empty. The endpoint is an
+// absolute URL whose path ends in "/".
 //
-// The result must stay below the endpoint, even if an intermediate server decodes the path twice or more. If it would not, locate
-// returns an error of kind Invalid.
+// The result must stay below the endpoint, even if an intermediate server decodes the path twice or more. If the result could
+// leave the endpoint, locate returns an error of kind Invalid.
 func locate(endpoint, ref, fragment string) (string, error) {
 	base, err := url.Parse(endpoint)
 	if err != nil {

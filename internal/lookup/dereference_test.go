@@ -8,8 +8,8 @@ import (
 
 const endpoint = "https://vault.example/s/8f3c/"
 
-// locate resolves a relative reference against a service's endpoint. An empty expected value means that the reference must be
-// rejected.
+// The function locate resolves a relative reference against a service's endpoint. An empty expected value means that the
+// reference must be rejected.
 func TestRelativeRefCannotEscapeServiceEndpoint(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]string{

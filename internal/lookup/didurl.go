@@ -24,8 +24,8 @@ func cutDIDURL(whole string) didURL {
 	return u
 }
 
-// check validates the syntax, and then that the method is dcann. query is the HTTP request's query string, which may also carry
-// DID URL parameters.
+// The method check validates the syntax of u, and then verifies that the DID method is "dcann". The query argument is the HTTP
+// request's query string, which may also carry DID URL parameters.
 func (u didURL) check(query string) *resolutionError {
 	name, hasScheme := strings.CutPrefix(u.did, "did:")
 	method, specific, _ := strings.Cut(name, ":")

@@ -72,7 +72,7 @@ func NewPanicError(panicValue any) error {
 	return &panicError{value: panicValue, stack: debug.Stack()}
 }
 
-// fail is the Echo framework's error handler. It receives only Echo's own errors, for requests that match no route.
+// The method fail is the Echo framework's error handler. It receives only Echo's own errors, for requests that match no route.
 func (s *Server) fail(c *echo.Context, err error) {
 	rt := &Route{name: "none"}
 	if status := echo.StatusCode(err); status != 0 {
@@ -114,8 +114,8 @@ func (s *Server) reply(c *echo.Context, rt *Route, err error) {
 	}
 
 	h := c.Response().Header()
-	// Error responses have no freshness headers (AsOf), with two exceptions. A 404 keeps the headers that its handler has set,
-	// because a "not found" result can be stale too. A retryStream response has freshness headers, like any other event stream.
+	// Error responses have no freshness headers, with two exceptions. A 404 keeps the headers that its handler has set, because a
+	// "not found" result can be stale too. A retryStream response has freshness headers, like any other event stream.
 	var at FreshnessHeaders
 	if out.status == http.StatusNotFound {
 		at = FreshnessHeaders{Index: h["Dcann-Index"], Staleness: h["Dcann-Staleness"], Sealed: h[wire.HeaderSealed], stale: h[wire.HeaderStale]}

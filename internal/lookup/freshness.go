@@ -18,8 +18,7 @@ type RequiredFreshness struct {
 	MinIndex    wire.Cursor
 }
 
-// extractFreshness reads consistency and min_index from a query, and deletes them from it. The error's kind is
-// Invalid.
+// extractFreshness reads the parameters "consistency" and "min_index", and deletes them from q. The error's kind is Invalid.
 func extractFreshness(q url.Values) (RequiredFreshness, error) {
 	f := RequiredFreshness{Consistency: wire.Bounded}
 	if q.Has(wire.ParamConsistency) {

@@ -18,7 +18,7 @@ import (
 // This file serves the home page. The page shows only what is already public in /readyz, the registry's description and the
 // published checkpoint. It queries no other server, so it also works on a node without a leader.
 
-// indexHTML has relative links, because a proxy may put the server under a path.
+// The links in indexHTML are relative, because a proxy may put the server under a path.
 //
 //go:embed index.html
 var indexHTML string

@@ -9,8 +9,8 @@ import (
 	"unicode/utf8"
 )
 
-// responseJSON holds the encoder options for responses. They replace invalid UTF-8, and skip the check for duplicate member
-// names, which our types cannot produce.
+// responseJSON holds the encoder options for responses. The options replace invalid UTF-8, and skip the check for duplicate
+// member names. Our types cannot produce duplicates.
 var responseJSON = json.JoinOptions(json.Deterministic(true), jsontext.AllowInvalidUTF8(true), jsontext.AllowDuplicateNames(true))
 
 // AppendJSON appends the JSON encoding of body to dst. It panics if body cannot be encoded.
@@ -22,8 +22,9 @@ func AppendJSON(dst []byte, body any) []byte {
 	return out.Bytes()
 }
 
-// appendWithContext is like AppendJSON, but inserts the JSON-LD context as the first member, unless context is empty. object must
-// have at least one member. The context is copied verbatim, because parsing it would take a third of a document's encoding time.
+// appendWithContext is like AppendJSON, but inserts the JSON-LD context as the first member, unless the context is empty. The
+// object must have at least one member. The context is copied verbatim, because parsing it would take a third of a document's
+// encoding time.
 func appendWithContext(dst []byte, context string, object any) []byte {
 	if context == "" {
 		return AppendJSON(dst, object)
@@ -61,12 +62,12 @@ func appendEscaped(dst []byte, s string) []byte {
 	return out
 }
 
-// AppendStringMember writes `,"name":` and the string value. name must need no escaping.
+// AppendStringMember writes `,"name":` and the string value. The name must not need escaping.
 func AppendStringMember[T ~string](dst []byte, name string, value T) []byte {
 	return AppendString(AppendMemberName(dst, name), value)
 }
 
-// AppendMemberName writes `,"name":` before the value of a member. name must need no escaping.
+// AppendMemberName writes `,"name":` before the value of a member. The name must not need escaping.
 func AppendMemberName(dst []byte, name string) []byte {
 	dst = append(dst, ',', '"')
 	dst = append(dst, name...)

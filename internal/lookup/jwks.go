@@ -128,8 +128,9 @@ func jwkOf(owner registry.ID, key *registry.Key) (jwk, error) {
 	return jwk{ID: id, Use: "sig", Algorithm: "ES256", Type: "EC", Curve: "P-256", X: encode(x), Y: encode(y)}, nil
 }
 
-// coordinates decodes a key into the JWK members "x" and "y". For Ed25519, y is nil. The function avoids jws.ParseMultikey, whose
-// validation takes longer than all the rest of a lookup. The key was already validated when its operation was accepted.
+// The function coordinates decodes a key into the JWK members "x" and "y". For Ed25519, y is nil. The function avoids
+// jws.ParseMultikey, whose validation takes longer than all the rest of a lookup. The key was already validated when its
+// operation was accepted.
 func coordinates(key jws.Multikey) (x, y []byte, err error) {
 	// A Multikey is "z", followed by the base58 of a two-byte codec and the public key.
 	const codecBytes, coordinateBytes = 2, 32

@@ -16,7 +16,7 @@ type Limits struct {
 
 	Requests, Creations *limit.RateLimiter // nil: no limit
 	Scrapes             *limit.RateLimiter // for /metrics, which is more expensive than other reads
-	// networks holds quotas that replace Creations for the addresses that they cover. The first match wins.
+	// The quotas in this list replace Creations for the addresses that they cover. The first match wins.
 	networks []networkQuota
 
 	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
@@ -51,7 +51,8 @@ func newLimits(c Config, m *metrics) *Limits {
 	return l
 }
 
-// request charges n requests to the client's rate limit. If the limit is exceeded, it returns an error of kind Quota.
+// The method request deducts n requests from the client's rate limit. If the limit is exceeded, it returns an error of kind
+// Quota.
 func (l *Limits) request(from limit.ClientSource, n float64) error {
 	if wait := l.Requests.Take(from, n, time.Now()); wait > 0 {
 		return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
@@ -66,8 +67,8 @@ func (l *Limits) ChargeExtraRequests(client limit.ClientSource, count int) {
 	l.Requests.Refund(client, -float64(count), time.Now())
 }
 
-// ChargeCreationQuota counts one new record against the client's limit. The caller calls refund if no record was created after all.
-// The error's kind is Quota.
+// ChargeCreationQuota counts one new record against the client's limit. If no record was created after all, the caller must call
+// the returned function. The error's kind is Quota.
 func (l *Limits) ChargeCreationQuota(r *http.Request) (refund func(), err error) {
 	from := l.Identify(r)
 	addr, _ := l.ClientAddress(r)

@@ -48,7 +48,8 @@ func hourlyRates(n int) *limit.RateLimiter {
 	return limit.NewRateLimiter(float64(n)/time.Hour.Seconds(), float64(n))
 }
 
-// creation counts one new record against the network's quota. Its results are those of Limits.ChargeCreationQuota.
+// The method creation counts one new record against the network's quota. It returns the same results as
+// Limits.ChargeCreationQuota.
 func (q networkQuota) creation() (refund func(), err error) {
 	if wait := q.rates.Take(wholeNetwork, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.CreationLimit,

@@ -34,7 +34,8 @@ type ThrottledPage struct {
 	paused   time.Duration // the sum of all pauses
 }
 
-// ServePage calls render to fill a page of at most maxEntries entries, and sends it with the given freshness headers.
+// ServePage calls the "render" callback to fill a page of at most maxEntries entries. It then sends the page with the given
+// freshness headers.
 func (s *Resources) ServePage(c *echo.Context, freshness FreshnessHeaders, maxEntries int,
 	render func(context.Context, *ThrottledPage) error) error {
 	ctx := c.Request().Context()
@@ -96,8 +97,8 @@ func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entriesRendered in
 		return err
 	}
 
-	// Every request has reserved RequestBytes. A page that outgrows this reserves its maximum size at once. If pages reserved
-	// bit by bit, they could use up the budget together, and none could finish.
+	// Every request has already reserved RequestBytes. A page that grows beyond that amount reserves its maximum size at once. If
+	// pages reserved memory bit by bit, they could use up the budget together, and none could finish.
 	reserved := p.Memory.Size() > 0
 	if reserved || len(p.Body) <= RequestBytes {
 		return nil

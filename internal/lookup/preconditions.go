@@ -52,7 +52,7 @@ func etagMatches(lists []string, etag string, weakly bool) bool {
 			if !strings.HasPrefix(tag, `"`) {
 				break // end of the list, or a malformed tag
 			}
-			// end is the length of the tag with both quotes, or 1 if the closing quote is missing.
+			// The variable end is the length of the tag with both quotes, or 1 if the closing quote is missing.
 			end := strings.IndexByte(tag[1:], '"') + 2
 			if end < 2 {
 				break

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// report builds the readiness report for /readyz and the home page.
+// The method report builds the readiness report for /readyz and the home page.
 func (s *Server) report(checks readiness.CheckList) readiness.Report {
 	server := readiness.ServerInfo{Version: s.config.Version}
 	if s.config.Role != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// record serves GET /v1/records/{did}.
+// The method record serves GET /v1/records/{did}.
 func (s *resolveHandlers) record(c *echo.Context) error {
 	q, fresh, err := ParseReadQuery(c.Request(), wire.ParamHint)
 	if err != nil {
@@ -29,7 +29,7 @@ func renderRecord(buffer []byte, v *view.Record, now registry.Millis) (*rendered
 }
 
 // serveRecord responds with the record named in the path, in the given representation. It first waits until the data meets the
-// requested freshness. It then sends the cached response, or calls render on a cache miss.
+// requested freshness. It then sends the cached response, or calls the "render" callback on a cache miss.
 func (s *resolveHandlers) serveRecord(c *echo.Context, q url.Values, fresh RequiredFreshness, as representation, render recordRenderer) error {
 	r := c.Request()
 	did, err := didParam(c)

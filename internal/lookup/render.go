@@ -18,7 +18,8 @@ type audience int
 
 const (
 	everybody audience = iota
-	// holder is the passport's owner. The holder also sees disclosures, and the content of a record that is not active.
+	// The audience "holder" is the passport's owner. The holder also sees disclosures, and the content of a record that is not
+	// active.
 	holder
 )
 

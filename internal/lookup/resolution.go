@@ -39,8 +39,8 @@ type resolveHandlers struct {
 	cache   *cache // nil: nothing is cached
 }
 
-// identifier serves GET /1.0/identifiers/{did}: DID Resolution and dereferencing (W3C DID Resolution v1). It begins with the hot
-// path, a plain DID whose response is cached.
+// The method identifier serves GET /1.0/identifiers/{did}: DID Resolution and dereferencing (W3C DID Resolution v1). It first
+// tries the hot path, which handles a plain DID whose response is cached.
 func (s *resolveHandlers) identifier(c *echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
@@ -80,7 +80,8 @@ func (s *resolveHandlers) identifierMissing(c *echo.Context) error { return s.re
 // that was encoded to fit into a path.
 func identifierText(r *http.Request) string { return r.URL.Path[len(wire.PathIdentifiers):] }
 
-// resolve parses and serves a request for a DID or DID URL. body holds options in addition to those in the query.
+// The method resolve parses and serves a request for a DID or DID URL. The body can hold options in addition to those in the
+// query.
 func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) error {
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
@@ -92,7 +93,8 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 	if req.plainJSON {
 		labelAsJSON(ResponseOf(c))
 	}
-	// describeRequest does the same for a min_index in the query, but does not see one in the body.
+	// Do not log a request with min_index as slow. describeRequest handles a min_index in the query, but does not see one in the
+	// body.
 	if req.fresh.MinIndex.Number() > 0 {
 		requestlog.SuppressSlowRequestLog(ResponseOf(c).ResponseWriter)
 	}
@@ -127,7 +129,7 @@ func labelAsJSON(w *echo.Response) {
 	})
 }
 
-// answer sends the response to a valid request, from the cache if possible.
+// The method answer sends the response to a valid request, from the cache if possible.
 func (s *resolveHandlers) answer(c *echo.Context, req *resolution) (err error) {
 	defer recoverAsError(&err)
 	at, err := s.records.ReadBarrier(c.Request().Context(), req.fresh)
@@ -216,7 +218,8 @@ func RenderResolutionResult(v *view.Record, now registry.Millis) []byte {
 	return renderResolution(nil, asResolution, v, now).body
 }
 
-// deactivated returns the response for a deactivated or erased record. It is 410, whatever the client asked for.
+// The function deactivated returns the response for a deactivated or erased record. The status is 410, whatever the client asked
+// for.
 func deactivated(req *resolution, v *view.Record, now registry.Millis) *rendered {
 	as := asResolution
 	body := append([]byte(nil), `{"didDocument":null,"didResolutionMetadata":{},"didDocumentMetadata":`...)

@@ -61,7 +61,7 @@ func (r *resolution) dereferences() bool {
 // isDIDURL reports whether the request names more than a bare DID.
 func (r *resolution) isDIDURL() bool { return r.partial() || r.path != "" || r.relativeRef != "" }
 
-// refusal adjusts the format and code of e, depending on whether the request resolves or dereferences.
+// The method refusal adjusts the format and code of e, depending on whether the request resolves or dereferences.
 func (r *resolution) refusal(e *resolutionError) *resolutionError {
 	e.dereferences = r.dereferences()
 	if e.dereferences && e.code == wire.InvalidDID {
@@ -102,7 +102,8 @@ func parseResolution(target, query string, body []byte, accept []string) (*resol
 	return r, nil
 }
 
-// parse reports errors in the order of the specification: syntax, method, unknown options, invalid options.
+// The method parse returns the first error in the order that the specification defines: syntax, method, unknown options, invalid
+// options.
 func (r *resolution) parse(target, query string, body []byte, accept []string) *resolutionError {
 	u := cutDIDURL(target)
 	// The format of an error depends on whether the request resolves or dereferences. So parse the options and Accept first, but
@@ -214,7 +215,7 @@ func addMembers(options url.Values, body []byte) (err error) {
 		text := []byte(raw)
 		kind := raw.Kind()
 		if kind == '"' {
-			text, _ = jsontext.AppendUnquote(nil, raw) // DecodeJSON has checked it
+			text, _ = jsontext.AppendUnquote(nil, raw) // DecodeJSON has already validated raw
 		}
 		options.Add(name, string(text))
 
@@ -248,7 +249,7 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 
-	consistencyGiven := o.Has(wire.ParamConsistency) // before extractFreshness deletes it
+	consistencyGiven := o.Has(wire.ParamConsistency) // extractFreshness deletes the parameter
 	if r.fresh, err = extractFreshness(o); err != nil {
 		return refused(wire.InvalidOptions, err.Error())
 	}

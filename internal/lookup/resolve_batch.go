@@ -37,7 +37,7 @@ type chunk struct {
 	done chan struct{}
 }
 
-// buffers pools the buffers for streamed responses.
+// The variable buffers is the pool of buffers for streamed responses.
 var buffers = sync.Pool{New: func() any {
 	b := make([]byte, 0, 64<<10)
 	return &b
@@ -293,8 +293,9 @@ func (b *Batch) renderChunk(part *chunk) {
 	}
 }
 
-// ResolveAndAppendLine looks up did in the cache or else in source, and appends the result as a wire.ResolveLine. It is safe for concurrent
-// use. It turns a panic into an error line, because a panic outside the handler's goroutine would crash the process.
+// ResolveAndAppendLine looks up a DID in the cache, or in source on a cache miss. It appends the result as a wire.ResolveLine,
+// and is safe for concurrent use. It turns a panic into an error line, because a panic outside the handler's goroutine would
+// crash the process.
 func (b *Batch) ResolveAndAppendLine(dst []byte, did string, source RecordViewer) (out []byte) {
 	s := b.handlers
 	start := len(dst)

@@ -111,8 +111,8 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 // enlarges that reservation when the body has arrived.
 const announcedKey = "announced"
 
-// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. Otherwise
-// clients could exhaust the memory budget by announcing bodies and never sending them.
+// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. With a full
+// reservation, clients could exhaust the memory budget by announcing bodies and never sending them.
 func (s *Server) withBody(c *echo.Context, rt *Route, from limit.ClientSource) error {
 	h := &limit.Reservation{Budget: s.Limits.Memory, From: from}
 	if err := h.Resize(PendingBodyBytes); err != nil {
@@ -161,8 +161,8 @@ var (
 	ValueNDJSON     = []string{wire.TypeNDJSON}
 )
 
-// SetCommonHeaders sets the headers that nearly all responses have. The hot path, resolveHandlers.send, does not call it: it sets
-// these headers itself, and omits nosniff.
+// SetCommonHeaders sets the headers that nearly all responses have. The hot path, resolveHandlers.send, sets these headers
+// itself, and omits "nosniff".
 func SetCommonHeaders(h http.Header) {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed

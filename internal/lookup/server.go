@@ -19,7 +19,7 @@ type Server struct {
 	Echo *echo.Echo // add handlers with AddRoute, which applies the limits
 
 	options  Options
-	handler  http.Handler // Echo, with request IDs
+	handler  http.Handler // wraps the Echo field, and adds request IDs
 	routes   []*Route
 	resolves *resolveHandlers
 	// unreadyLines limits the "not ready" log lines, because monitors probe several times a second.

@@ -23,8 +23,9 @@ type service struct {
 	endpoint registry.Endpoint
 }
 
-// services yields the services of a DID document. For a passport, these are the public strands that are not withheld. For an
-// active provider, these are its endpoints. If onlyService is not empty, services yields only the service with that fragment.
+// The function services yields the services of a DID document. For a passport, these are the public strands that are not
+// withheld. For an active provider, these are its endpoints. If onlyService is not empty, only the service with that fragment is
+// yielded.
 func services(v *view.Record, onlyService string) iter.Seq[service] {
 	return func(yield func(service) bool) {
 		for i := range v.Strands {
@@ -104,8 +105,8 @@ func missingPart(v *view.Record, fragment, detail string) error {
 	return refused(wire.DIDNotFound, detail)
 }
 
-// providerEndpoints returns the endpoints of an organisation whose accreditation is active. A DID document has no way to say
-// that a provider is pending or suspended, so the endpoints of such a provider are withheld.
+// providerEndpoints returns the endpoints of an organisation whose accreditation is active. The endpoints of a pending or
+// suspended provider are withheld, because a DID document has no way to express that status.
 func providerEndpoints(v *view.Record) []registry.Endpoint {
 	o := v.Organisation
 	if o == nil || o.Record == nil || o.OrgStatus != registry.OrgActive {

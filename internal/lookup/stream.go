@@ -21,7 +21,8 @@ type Stream struct {
 	response *echo.Response
 	control  *http.ResponseController
 	timeout  time.Duration
-	// begin is called before the first write, and decides whether to compress. If it is nil, the response is never compressed.
+	// The callback begin runs before the first write, and decides whether to compress. If it is nil, the response is never
+	// compressed.
 	begin           func(length int)
 	chunkCompressor *chunkCompressor // nil if the response is not compressed
 }

@@ -28,7 +28,7 @@ const (
 	maxPause           = time.Second
 )
 
-// watch samples the lag until the server is closed.
+// The method watch samples the scheduler lag until the server is closed.
 func (s *Throttle) watch() {
 	for {
 		every := sampleInterval

@@ -60,7 +60,8 @@ func TestThrottledPageHoldsSemaphoreWhilePausing(t *testing.T) {
 		}
 		pages.Wait()
 
-		// The pages run one after the other. Each works once, and pauses once for each of the two other requests.
+		// The pages run one after the other. Each page does one step of work. It then pauses for twice as long, because two other
+		// requests are in flight.
 		if took := time.Since(began); took != 2*3*work {
 			t.Errorf("two pages took %v, want each to work for %v and pause for twice as long", took, work)
 		}

@@ -23,7 +23,8 @@ const (
 // Dial opens a connection. Only a TestMain may replace it. Tests use an in-memory network, as real sockets block virtual time.
 var Dial = (*net.Dialer).DialContext
 
-// LookupHost returns a host's addresses as IP:PORT, in order of preference. r may be nil. Tests replace it together with Dial.
+// LookupHost returns a host's addresses as IP:PORT, in order of preference. The resolver r may be nil. Tests replace LookupHost
+// together with Dial.
 var LookupHost = func(ctx context.Context, r *net.Resolver, host, port string) (addresses []string, _ error) {
 	all, err := r.LookupIPAddr(ctx, host)
 	for _, ip := range all {
@@ -73,7 +74,8 @@ func isOneMachine(host string) bool {
 	return host == "" || host == "localhost" || net.ParseIP(host) != nil
 }
 
-// DialFunc connects to one IP:PORT. It returns soon after ctx ends. The connection's RemoteAddr is that address.
+// DialFunc connects to one address, given as IP:PORT. The connection's RemoteAddr is that address. A DialFunc returns soon after
+// ctx ends.
 type DialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 // DialAny dials the addresses in overlapping attempts, and returns the first connection. If the request uses a failover
@@ -116,8 +118,8 @@ func alternateFamilies(addresses []string) (ordered []string) {
 
 func isIPv6(address string) bool { return strings.HasPrefix(address, "[") }
 
-// race dials the first address. If that attempt fails or stalls, race also dials the remaining addresses. It returns after all
-// attempts have ended.
+// The method race dials the first address. If that attempt fails or stalls, it also dials the remaining addresses. It returns
+// after all attempts have ended.
 func (dial DialFunc) race(ctx context.Context, addresses, avoided []string) (net.Conn, error) {
 	rest := addresses[1:]
 	if len(rest) == 0 {

@@ -19,7 +19,7 @@ const (
 	// avoidFor is how long new connections prefer a host's other addresses after one address fails.
 	avoidFor = time.Minute
 
-	// reconnectAfter is the minimum age at which a connection pool is replaced if the same address fails again. Without this
+	// If the same address fails again, the connection pool is replaced only once it is at least reconnectAfter old. Without this
 	// delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
@@ -118,8 +118,8 @@ func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// IsSuccessfulAPIResponse reports whether a response looks like a successful API response. An HTML page does not, because it must
-// have come from some other server.
+// IsSuccessfulAPIResponse reports whether a response looks like a successful API response. It returns false for an HTML page,
+// which shows that some other server has answered.
 func IsSuccessfulAPIResponse(response *http.Response) bool {
 	isPage := strings.HasPrefix(response.Header.Get("Content-Type"), "text/html")
 	return response.StatusCode < http.StatusMultipleChoices && !isPage

@@ -186,8 +186,7 @@ func TestDialAnyTriesOtherAddressesWhileFirstIsSlow(t *testing.T) {
 	})
 }
 
-// The dialer allows only the first address, so the client must keep getting 503 from it, although the other two addresses are
-// ready.
+// The dialer allows only the first address. The client must keep getting 503 from that address, although the other two are ready.
 func TestFailoverDoesNotUseForbiddenAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)

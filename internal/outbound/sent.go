@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 )
 
-// TraceRequestSent returns a context for one request. Call notSent after the request has failed. If it returns true, the request
-// never got a connection, so the server cannot have acted on the request. notSent always returns false if the transport does not
-// support httptrace.
+// TraceRequestSent returns a context for one request. Call notSent after the request has failed. If notSent returns true, the
+// request never got a connection, so the server cannot have acted on the request. notSent always returns false if the transport
+// does not support httptrace.
 func TraceRequestSent(ctx context.Context) (_ context.Context, notSent func() bool) {
 	var connecting, connected atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{

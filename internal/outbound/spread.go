@@ -28,8 +28,8 @@ const (
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// smallLanes is how many lanes after the first lane are reserved for small requests. The reservation lets small requests keep
-	// their connections. They then need no new handshake on a link that bulk requests have saturated.
+	// smallLanes is the number of lanes that are reserved for small requests. These lanes follow the first lane. The reservation
+	// lets small requests keep their connections, so they need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.

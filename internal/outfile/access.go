@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// inheritAccess copies the owner, group and mode of the file at path to the draft, so that the file's readers keep their access.
-// It does nothing if that file does not exist. It copies as much as the current user may copy and the file system supports. It
-// never grants access to a group other than the file's own.
+// inheritAccess copies the owner, group and mode of the file at path to d, so that the file's readers keep their access. It does
+// nothing if that file does not exist. It copies only what the current user is permitted to set, and what the file system
+// supports. It never grants access to a group other than the file's own.
 func (d *PendingFile) inheritAccess(path string) {
 	old, err := os.Stat(path)
 	if err != nil || !old.Mode().IsRegular() {

@@ -31,7 +31,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// Only root can chown the old file to another user, so without root this tests only the mode.
+// Only root can chown the old file to another user. Without root, the test checks only the mode.
 func TestReplacedFileKeepsOwnerAndMode(t *testing.T) {
 	const stranger = 4711
 	for name, replace := range replacers {

@@ -46,7 +46,7 @@ func FixedResultCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
-// PendingFile is a temporary file that Commit renames to its target. It is not safe for concurrent use.
+// PendingFile is a draft: a temporary file that Commit renames to its target. It is not safe for concurrent use.
 type PendingFile struct {
 	file   *os.File
 	target string
@@ -107,8 +107,8 @@ func (d *PendingFile) Commit(check FileCheckFunc) (timestampedName string, _ err
 	return timestampedName, durable.Rename(d.file.Name(), d.target)
 }
 
-// finish closes the draft, and runs check unless a write, the sync or the close failed. The argument "unsynced" is the error from
-// the sync.
+// The method finish closes the draft. It then runs the "check" callback, unless a write, the sync or the close failed. The
+// argument "unsynced" is the error from the sync.
 func (d *PendingFile) finish(check FileCheckFunc, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)

@@ -83,7 +83,7 @@ func (d *DiskMonitor) WriteFailure() (failing <-chan struct{}, err error) {
 	return d.failing, d.err
 }
 
-// fail records a write error. It reports only the first error after a healthy period.
+// The method fail records a write error. It reports only the first error after a healthy period.
 func (d *DiskMonitor) fail(err error) {
 	d.mu.Lock()
 	first := d.err == nil
@@ -108,8 +108,8 @@ func (d *DiskMonitor) recordDamage(err error) {
 	}
 }
 
-// succeeded clears the error, unless an operation is still waiting for space. It is called after each successful flush, and after
-// an operation that had to wait for space.
+// The method succeeded clears the error, unless an operation is still waiting for space. It is called after each successful
+// flush, and after an operation that had to wait for space.
 func (d *DiskMonitor) succeeded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -154,7 +154,7 @@ func (d *DiskMonitor) pause() bool {
 	}
 }
 
-// do runs op, and retries it while the disk is full. It records every error except os.ErrExist and os.ErrNotExist.
+// The method do runs op, and retries op while the disk is full. It records every error except os.ErrExist and os.ErrNotExist.
 func (d *DiskMonitor) do(op func() error) error {
 	err := op()
 	if err == nil || errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
@@ -178,7 +178,7 @@ func (d *DiskMonitor) do(op func() error) error {
 	return err
 }
 
-// once runs op without retrying. It records an error, and returns it after a delay.
+// The method once runs op without retrying. If op fails, the method records the error, and returns it after a delay.
 func (d *DiskMonitor) once(op func() error) error {
 	err := op()
 	if err != nil {

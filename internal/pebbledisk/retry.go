@@ -22,7 +22,7 @@ type retryFS struct {
 
 func (p *retryFS) Unwrap() vfs.FS { return p.FS }
 
-// do runs op, which creates or changes the named file. It retries only if the file belongs to the store.
+// The method do runs op, which creates or changes the named file. It retries only if the file belongs to the store.
 func (p *retryFS) do(name string, op func() error) error {
 	if !p.disk.owns(name) {
 		return op()
@@ -30,7 +30,8 @@ func (p *retryFS) do(name string, op func() error) error {
 	return p.disk.do(op)
 }
 
-// open is like retryFS.do, for an operation that opens a file. If the file belongs to the store, open wraps it in a retryFile.
+// The method open is like retryFS.do, for an operation that opens a file. If the file belongs to the store, it is wrapped in a
+// retryFile.
 func (p *retryFS) open(name string, op func() (vfs.File, error)) (f vfs.File, err error) {
 	if !p.disk.owns(name) {
 		return op()

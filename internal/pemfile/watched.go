@@ -31,14 +31,14 @@ type loaded[T any] struct {
 	checked time.Time
 }
 
-// Watch calls load, which reads the file at path. The returned WatchedFile calls load again whenever the file changes. Watch
-// fails if the first load fails. A pipe is read only once.
+// Watch calls the "load" callback, which reads the file at path. The returned WatchedFile repeats that call whenever the file
+// changes. Watch fails if the first call fails. A pipe is read only once.
 func Watch[T any](path string, load func() (T, error)) (*WatchedFile[T], error) {
 	w := &WatchedFile[T]{load: load}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
 		w.path = path
-		// Record the file's state before loading it, so that no change is missed. Ignore errors, because load fails too if the
-		// file is unreadable.
+		// Record the file's state before loading the file, so that no change is missed. Ignore errors, because the "load"
+		// callback fails too if the file is unreadable.
 		_, _ = w.changes.Changed(path)
 	}
 

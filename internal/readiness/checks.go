@@ -1,7 +1,7 @@
 // Package readiness turns a server's list of named checks into the responses of /readyz, and into metrics.
 //
-// Each server has one function that returns its [CheckList]. Anybody can make that function run, so it must be cheap and never block.
-// A server with slow checks runs them in the background, and returns their last results.
+// Each server has one function that returns its [CheckList]. That function must be cheap and never block, because any client can
+// trigger it. A server with slow checks runs them in the background, and returns their last results.
 package readiness
 
 import (

@@ -20,7 +20,7 @@ import (
 // slowAfter is the threshold for logging a request as slow, measured until the response headers are written.
 const slowAfter = time.Second
 
-// Handler wraps next to add request IDs and logging. If an outer Handler already covers the request, it just calls next.
+// Handler wraps next to add request IDs and logging. If an outer Handler already covers the request, the wrapper just calls next.
 func Handler(next http.Handler, log *slog.Logger) http.Handler {
 	return &handler{next: next, log: log, started: time.Now()}
 }
@@ -54,7 +54,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	res.begin(http.StatusOK) // the handler may have written nothing
 }
 
-// report logs the request if it failed or was slow. It is called when the response headers are written.
+// The method report logs the request if the request failed or was slow. It is called when the response headers are written.
 func (h *handler) report(res *response, status int) {
 	if res.skipped {
 		return

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/httpheader"
 )
 
-// response wraps the handler's http.ResponseWriter, to intercept the moment when the headers are written.
+// The type response wraps the handler's http.ResponseWriter, to intercept the moment when the headers are written.
 type response struct {
 	http.ResponseWriter
 	handler *handler

@@ -32,7 +32,7 @@ func (c *Client) findCredentials() error {
 	c.usesRole = true
 
 	// The caller cannot cancel this fetch. If the environment configures a credentials agent, the fetch therefore gets a short
-	// timeout. A timeout counts as a temporary outage: Connect succeeds, and the client's first request reports the outage.
+	// timeout. A timeout counts as a temporary outage: NewClient succeeds, and the client's first request reports the outage.
 	ctx := context.Background()
 	if isAgentNamed() {
 		var cancel context.CancelFunc

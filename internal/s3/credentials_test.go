@@ -25,10 +25,11 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// silent is a value for cloud.status that makes the agent hang without responding.
+// The constant silent is a value for cloud.status. It makes the agent hang without responding.
 const silent = -1
 
-// cloud fakes a container's credentials agent and a bucket. The agent issues key-1, key-2 and so on, each valid for an hour.
+// The type cloud simulates a container's credentials agent and a bucket. The agent issues key-1, key-2 and so on, each valid for
+// an hour.
 type cloud struct {
 	options Options
 

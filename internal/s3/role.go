@@ -27,9 +27,9 @@ const (
 	renewalWait = time.Second
 )
 
-// role provides the temporary keys of a cloud role. It fetches them from a credentials agent: the instance metadata service, a
-// container's credentials endpoint, or a token service. If a renewal fails, role keeps the old keys until they expire. It is safe
-// for concurrent use.
+// The type role provides the temporary keys of a cloud role. It fetches them from a credentials agent: the instance metadata
+// service, a container's credentials endpoint, or a token service. If a renewal fails, the old keys stay in use until they
+// expire. A role is safe for concurrent use.
 type role struct {
 	client *http.Client
 

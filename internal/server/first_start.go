@@ -31,7 +31,8 @@ func NewFirstStartMarker(serverKind, orgIDOrPublicKey, keyFile string, env map[s
 // ExistingPaths returns the paths at which the marker file exists.
 func (m FirstStartMarker) ExistingPaths() []string { return m.paths.ExistingPaths() }
 
-// Write creates the marker file, and logs any failure. A server in a real (non-test) country calls it once its data exists.
+// Write creates the marker file, and logs any failure. A server in a real (non-test) country calls Write as soon as the server's
+// data exists.
 func (m FirstStartMarker) Write(log *slog.Logger) {
 	text := "This " + m.kind + " has run. While this file exists, it does not start again without its data.\n"
 	if err := m.paths.Write(text); err != nil { // writing can fail, for example in a container

@@ -53,7 +53,8 @@ type Parts struct {
 	OwnProbes prometheus.Registerer
 }
 
-// JobThatCannotFail adapts a function that runs until its context is done, and cannot fail, for use as Parts.Run or in Parts.Jobs.
+// JobThatCannotFail adapts a function for use as Parts.Run or in Parts.Jobs. The function must run until its context is done, and
+// cannot fail.
 func JobThatCannotFail(run func(context.Context)) func(context.Context) error {
 	return func(ctx context.Context) error { run(ctx); return nil }
 }
@@ -68,7 +69,7 @@ type HTTP struct {
 
 	parts             *Parts
 	signers           signerProbe
-	stop              func() // cancels the context that OpenHTTPServer passed to its open function
+	stop              func() // cancels the context that OpenHTTPServer passed to openParts
 	ready, broken     chan struct{}
 	announced, failed sync.Once
 }

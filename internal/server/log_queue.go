@@ -71,7 +71,7 @@ func (q *LogQueue) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// take removes the oldest line. The caller holds mu.
+// The method take removes and returns the oldest line. The caller holds q.mu.
 func (q *LogQueue) take() []byte {
 	line := q.lines[0]
 	q.lines[0] = nil // frees its memory
@@ -80,8 +80,8 @@ func (q *LogQueue) take() []byte {
 	return line
 }
 
-// next waits for a line and returns it, with the number of lines dropped so far. It returns nil when the
-// queue has ended and is empty.
+// The method next waits for a line and returns it, with the number of lines dropped so far. It returns nil when the queue has
+// ended and is empty.
 func (q *LogQueue) next() (line []byte, dropped uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

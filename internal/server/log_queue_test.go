@@ -41,8 +41,8 @@ func TestLogQueueSizeIsDocumented(t *testing.T) {
 	}
 }
 
-// While the reader is blocked, the queue accepts every line without waiting, and keeps the newest. It later logs how many it
-// dropped.
+// While the reader is blocked, the queue accepts every line without waiting, and keeps the newest lines. The queue later logs how
+// many lines it dropped.
 func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

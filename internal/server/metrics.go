@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// monitor registers the metrics that every server has (docs/reference/metrics.md). Nodes export metrics with the same names and
-// meanings, so one alert covers all roles. The server must have a listener.
+// The method monitor registers the metrics that every server has (docs/reference/metrics.md). Nodes export metrics with the same
+// names and meanings, so one alert covers all roles. The server must have a listener.
 func (h *HTTP) monitor(metrics prometheus.Registerer) {
 	metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	metrics.MustRegister(readiness.NewMetricsCollector("dcann_ready", h.Checks), metric.CollectorFunc(h.collect))
@@ -36,8 +36,8 @@ func (h *HTTP) collect(s metric.SampleWriter) {
 	s.Counter("dcann_http_connections_closed_total", closedHelp, refused, "which", "new")
 }
 
-// RegisterLastBackupMetric reads the time of the last good backup, and exports it as a metric. Each server with backups calls it
-// once.
+// RegisterLastBackupMetric reads the time of the last good backup, and exports it as a metric. Each server with backups calls
+// this method once.
 func (h *HTTP) RegisterLastBackupMetric() *lastbackup.Timestamp {
 	record := lastbackup.Open(h.Listener.DataDir())
 	options := prometheus.GaugeOpts{Name: lastbackup.Metric, Help: lastbackup.Help}

@@ -123,7 +123,8 @@ func Run(ctx context.Context, p *Process, openServer func(context.Context) (Serv
 	return errors.Join(err, s.Close())
 }
 
-// supervise announces the server when it is ready, and reloads it on each SIGHUP, until ctx is done.
+// The method supervise runs until ctx is done. It announces the server when the server is ready, and reloads the server on each
+// SIGHUP.
 func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, hangups <-chan os.Signal) error {
 	if p.NotifyReadyEarly {
 		manager.Ready(s.Addresses().HTTP)

@@ -31,7 +31,7 @@ func TestHangingShutdownEndsTheProcess(t *testing.T) {
 		name, hangs string
 		fails       bool // a job fails, and the server gets no stop signal
 		watched     bool
-		// takes is how long the step blocks. want is when Exit is expected, or 0 for never.
+		// The field "takes" is how long the step blocks. The field "want" is when Exit is expected, or 0 for never.
 		takes, want time.Duration
 	}{
 		{name: "opening", hangs: "open", takes: time.Hour, want: afterStop},

@@ -37,7 +37,7 @@ func (p *signerProbe) err() error {
 	return nil
 }
 
-// probe signs with each key, and logs when signing starts to fail or recovers.
+// The method probe makes a test signature with each key. It logs when signing starts to fail, and when signing recovers.
 func (p *signerProbe) probe() {
 	for _, key := range p.keys {
 		_, err := key.Sign([]byte(signerProbeText))
@@ -56,7 +56,7 @@ func (p *signerProbe) probe() {
 	}
 }
 
-// run probes until ctx is done.
+// The method run repeats the probe until ctx is done.
 func (p *signerProbe) run(ctx context.Context) {
 	for timeutil.Sleep(ctx, p.interval()) {
 		p.probe()

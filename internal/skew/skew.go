@@ -16,8 +16,8 @@ const (
 	// tolerance is the largest clock offset that is ignored.
 	tolerance = 15 * time.Second
 
-	// maxCorrection is the largest offset that CorrectedTime applies. A clock with a larger error would already make proofs fail
-	// verification. A larger offset therefore means that the server's time is wrong, and must not be copied.
+	// maxCorrection is the largest offset that CorrectedTime applies. If the local clock had a larger error, proofs would already
+	// fail verification. A larger offset therefore means that the server's time is wrong, so CorrectedTime ignores that time.
 	maxCorrection = 10 * time.Minute
 )
 

@@ -38,7 +38,7 @@ func (t IdleTimeoutTransport) RoundTrip(r *http.Request) (*http.Response, error)
 	return answer, nil
 }
 
-// upload wraps a request body. Its idle timer runs between reads, while the server accepts the data.
+// The type upload wraps a request body. Its idle timer runs between reads, while the server accepts the data.
 type upload struct {
 	io.ReadCloser
 	timer *time.Timer
@@ -51,7 +51,7 @@ func (u upload) Read(p []byte) (int, error) {
 	return u.ReadCloser.Read(p)
 }
 
-// download wraps a response body. Its idle timer runs during reads.
+// The type download wraps a response body. Its idle timer runs during reads.
 type download struct {
 	idle   IdleTimeoutTransport
 	host   string

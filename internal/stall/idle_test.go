@@ -27,7 +27,7 @@ func (s slowReader) Read(p []byte) (int, error) {
 	}
 }
 
-// slowEcho is a transport that echoes the request's body. It pauses this long before each byte that it reads or sends.
+// slowEcho is a transport that echoes the request's body. Its value is the pause before each byte that it reads or sends.
 type slowEcho time.Duration
 
 func (e slowEcho) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// timer runs a function at most once, on a goroutine that its owner waits for.
+// A timer runs a function at most once, on a separate goroutine. The timer's owner waits for that goroutine.
 type timer struct {
 	delay    time.Duration
 	panicked chan any // receives the function's panic value, or nil, when the function ends

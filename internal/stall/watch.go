@@ -21,8 +21,8 @@ func IsStallError(err error) bool {
 	return ok
 }
 
-// StartPeriodicTask calls task repeatedly, and pauses before each call. It ends when ctx is done or the returned "stop" function is
-// called. That function waits for task to return, and must be called only once.
+// StartPeriodicTask calls the "task" callback repeatedly, and pauses before each call. It ends when ctx is done or the returned
+// "stop" function is called. The "stop" function waits for the callback to return, and must be called only once.
 func StartPeriodicTask(ctx context.Context, pause time.Duration, task func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	t := after(pause, func() {

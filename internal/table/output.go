@@ -133,8 +133,8 @@ func (o *Output) resume(task string, next func() (Row, error)) error {
 	return o.file.Truncate(o.Bytes)
 }
 
-// skip parses an earlier run's saved progress, and consumes the rows that already have results. It either resumes from that
-// progress, or returns the reason why the progress must be discarded.
+// The method skip parses an earlier run's saved progress, and consumes the rows that already have results. It either resumes from
+// that progress, or returns the reason why the progress must be discarded.
 func (o *Output) skip(text []byte, size int64, next func() (Row, error)) (reason string, _ error) {
 	if err := formatversion.CheckJSON(o.path+".resume", text, progressVersion); err != nil {
 		return "", err

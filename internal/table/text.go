@@ -8,7 +8,8 @@ import (
 // formulaSigns are the characters with which a formula begins.
 const formulaSigns = "=+@＝＋－＠-"
 
-// formula matches the start of a formula, with the quotes and invisible characters that a spreadsheet may skip before it.
+// The pattern named formula matches the start of a formula, including the quotes and invisible characters that a spreadsheet may
+// skip before the formula.
 const formula = `((?:["\p{Z}]|[^\P{C}\t\r\n])*[` + formulaSigns + `])`
 
 var (

@@ -27,8 +27,8 @@ func TestEscapedFormulasMatchVectors(t *testing.T) {
 	}
 }
 
-// A spreadsheet may split at commas even if the file uses semicolons, so a formula after a comma is escaped too. Amounts are
-// not.
+// A spreadsheet may split at commas even if the file uses semicolons, so a formula after a comma is escaped too. An amount such
+// as "-1,5" is not escaped.
 func TestFormulaAfterCommaIsAlwaysEscaped(t *testing.T) {
 	for cell, want := range map[string]string{"a,=1": "a,'=1", "a,-b": "a,'-b", "-1,5": "-1,5", "10,- €": "10,- €"} {
 		if got := EscapeFormulas(cell, ';'); got != want {

@@ -20,8 +20,8 @@ type Writer struct {
 	added []string
 }
 
-// NewWriter returns a Writer for rows with the given header and separator. If an input column has the same name as an added
-// column, it holds the results of an earlier run, so the Writer omits it.
+// NewWriter returns a Writer for rows with the given header and separator. The Writer omits any input column with the same name
+// as an added column, because such a column holds the results of an earlier run.
 func NewWriter(w io.Writer, separator string, header, addedColumns []string) *Writer {
 	out := csv.NewWriter(w)
 	if separator != "" && separator != " " {

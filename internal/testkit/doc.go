@@ -6,7 +6,7 @@
 // internal/timeutil, so the internal tests of any other package can use it without an import cycle.
 package testkit
 
-// must panics on an error that only a mistake in the test can cause.
+// The function must panics if err is not nil. Use it for errors that only a mistake in the test can cause.
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)

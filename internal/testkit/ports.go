@@ -72,7 +72,7 @@ func reserveFor(t testing.TB, host string, offsets ...int) int {
 // on such a port, but testkit in another process cannot reserve the port. The OS releases the reservation when the process exits.
 type reservation []net.PacketConn
 
-// reserved keeps the sockets of all reservations reachable, so that the garbage collector does not close them.
+// The variable reserved keeps the sockets of all reservations reachable, so that the garbage collector does not close them.
 var reserved sync.Map
 
 func reserve(host string, offsets ...int) (base int, held reservation, err error) {

@@ -22,7 +22,8 @@ func TestSeededKeyMatchesRFC8032(t *testing.T) {
 	}
 }
 
-// Polling ends soon after the condition holds. If it never holds, the time limit or the context ends it with the last error.
+// Polling ends soon after the condition holds. If the condition never holds, polling ends at the time limit or when the context
+// is done, and returns the last error.
 func TestPollingEndsOnSuccessOrTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		due := time.Now().Add(time.Second)

@@ -76,7 +76,7 @@ func plainName(name string) string {
 	return strings.Join(names.WithoutLegalForm(words), "")
 }
 
-// shapes maps Latin letters and digits that look alike to one spelling.
+// The replacer named shapes gives one spelling to Latin letters and digits that look alike.
 var shapes = strings.NewReplacer("0", "o", "1", "l", "i", "l", "5", "s", "rn", "m", "vv", "w")
 
 // Cyrillic and Greek letters, and the Latin ones that they look like.

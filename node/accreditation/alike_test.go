@@ -55,7 +55,7 @@ func TestFloodOfLookAlikesCannotHideAccreditedName(t *testing.T) {
 		all = append(all, &Entry{ID: registry.ID(fmt.Sprint(i)), Name: "Sparkase"})
 	}
 	bank := &Entry{ID: "bank", Name: "Sparkasse", LEI: "L"}
-	bank.Accreditation.Epoch = 1 // it has been accredited
+	bank.Accreditation.Epoch = 1 // the bank has been accredited
 	index := NewLookAlikeIndex(append(all, bank))
 
 	if got := index.FindLookAlikes(all[99]); len(got) != maxAlike || got[0].ID != bank.ID {

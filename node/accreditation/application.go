@@ -169,11 +169,11 @@ func (p *Application) lines() (lines []string) {
 	return lines
 }
 
-// line formats a name and a value as one indented row of a description.
+// The function line formats a name and a value as one indented row of a description.
 func line(name, value string) string { return fmt.Sprintf("  %-12s  %s", name, unredacted(value)) }
 
-// unredacted escapes a value that looks like a URL with a password, so that outbound.RedactURLsInText does not hide it. The
-// signer must see everything that is signed.
+// The function unredacted escapes a value that looks like a URL with a password, so that outbound.RedactURLsInText does not hide
+// the value. The signer must see everything that is signed.
 func unredacted(value string) string {
 	if outbound.RedactURLsInText(value) == value {
 		return value

@@ -74,8 +74,8 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 	return s
 }
 
-// NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. If
-// MayBeSold is true, the caller must ask the operator before an approval whether the owner is still the same.
+// NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. Before
+// an approval, if MayBeSold is true, the caller must ask the operator whether the owner is still the same.
 func (p *Application) NewDecision(v Verdict, newEpoch uint64, warnings []string) Decision {
 	if newEpoch == 0 {
 		newEpoch = max(1, p.Accreditation.Epoch)
@@ -87,8 +87,8 @@ func (p *Application) NewDecision(v Verdict, newEpoch uint64, warnings []string)
 		Changes: p.changes(), HandedIn: p.handedIn, Public: v == Declined && IsApplicant(p.Accreditation)}
 }
 
-// changes describes what has changed since the last accreditation. The text is for an offline signer, who cannot query the
-// registry.
+// The method changes describes what has changed since the last accreditation. The text is for an offline signer, who cannot query
+// the registry.
 func (p *Application) changes() (all []string) {
 	if past := p.Past(); past != "" && p.Accreditation.Epoch > 0 {
 		return []string{past}
@@ -273,8 +273,8 @@ func (f *DecisionFile) Describe() []string {
 	return slices.Concat(left, signed, []string{total})
 }
 
-// unproved makes unverified text safe to display: it collapses white space and truncates long text. Without this, a terminal
-// could wrap padded text into lines that look like this program's own output.
+// The function unproved makes unverified text safe to display: it collapses white space and truncates long text. Without these
+// steps, a terminal could wrap padded text into lines that look like this program's own output.
 func unproved(text string) string {
 	text = strings.ReplaceAll(text, "\u2800", " ") // the empty Braille cell, which Unicode does not count as a space
 	if text = strings.Join(strings.Fields(text), " "); utf8.RuneCountInString(text) > maxShown {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// applicationOf returns the pending application of a new company. An epoch above 0 means that it was accredited before.
+// applicationOf returns the pending application of a new company. An epoch above 0 means that the company was accredited before.
 func applicationOf(t *testing.T, name string, epoch uint64) *Application {
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: "xz", Iat: 1, Record: &registry.Record{

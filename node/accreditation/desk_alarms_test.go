@@ -91,8 +91,8 @@ func TestClerkIsWarnedIfRegistryContradictsDecision(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())
 
-		// decide saves a decision, and returns the list page. decision is a verdict, optionally followed by the form's owner
-		// field, as in "approved new".
+		// The "decide" helper saves a decision, and returns the list page. The "decision" argument is a verdict, optionally
+		// followed by the value of the form's "owner" field, as in "approved new".
 		decide := func(id registry.ID, decision string) string {
 			t.Helper()
 			verdict, owner, _ := strings.Cut(decision, " ")

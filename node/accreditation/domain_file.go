@@ -21,7 +21,8 @@ const maxContact = 254
 type domainFile struct {
 	listed  map[registry.ID]bool
 	contact string
-	// wrong is the number of the first line that is neither an identifier nor a contact. It is 0 if there is no such line.
+	// The field "wrong" is the number of the first line that is neither an identifier nor a contact. It is 0 if there is no such
+	// line.
 	wrong int
 }
 

@@ -51,8 +51,8 @@ func (c *country) startDesk(address, dir string) (link string, stop func()) {
 	return link, stop
 }
 
-// browse gets a page, or posts form if it is not nil, and returns the body. The response must have the given status, and contain
-// "want". The header arguments are alternating names and values.
+// The "browse" helper gets a page, and returns the body. If the form is not nil, the helper posts it instead. The response must
+// have the given status, and contain "want". The header arguments are alternating names and values.
 func browse(t testing.TB, address string, form url.Values, status int, want string, header ...string) string {
 	t.Helper()
 	req, _ := http.NewRequest(http.MethodGet, address, strings.NewReader(form.Encode()))

@@ -157,7 +157,7 @@ func newDomains() *accreditation.DomainChecker {
 	return accreditation.NewDomainChecker(accreditation.DomainOptions{NewGuardedTransport: fetch.NewTransport})
 }
 
-// edit changes a company's record.
+// An edit is a function that changes a company's record.
 type edit func(*registry.Record)
 
 func named(name string) edit      { return func(r *registry.Record) { r.Name = name } }
@@ -180,7 +180,7 @@ func (c *country) submit(object []byte) {
 	c.must(err)
 }
 
-// apply registers a company with the use Marketing:Age, and lists it at the domain.
+// The method apply registers a company with the use Marketing:Age, and lists the company in the domain's file.
 func (c *country) apply(name string, edits ...edit) registry.ID {
 	c.t.Helper()
 	record := &registry.Record{Kind: registry.Organisation, Rotation: []jws.Multikey{c.companyKey.Public().Multikey()},
@@ -256,7 +256,7 @@ func (c *country) decide(v accreditation.Verdict, ids ...registry.ID) *accredita
 	return c.sign(c.fileOf(decisions...).Bytes())
 }
 
-// sign parses a decision file, and signs it.
+// The method sign parses a decision file, and signs the file.
 func (c *country) sign(saved []byte) *accreditation.DecisionFile {
 	c.t.Helper()
 	f, err := accreditation.ParseDecisionFile("decisions.json", saved)
@@ -265,7 +265,7 @@ func (c *country) sign(saved []byte) *accreditation.DecisionFile {
 	return f
 }
 
-// sending is the result of DecisionFile.Send.
+// The type sending holds the result of DecisionFile.Send.
 type sending struct {
 	said     string // the progress messages
 	outcomes string // one line "RESULT NAME DETAIL" per outcome

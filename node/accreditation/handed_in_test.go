@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// accredited registers a company, and accredits it.
+// The method accredited registers a company, and accredits it.
 func (c *country) accredited(name string) registry.ID {
 	c.t.Helper()
 	id := c.apply(name)

@@ -154,7 +154,8 @@ func TestBatchIsAppliedInOrderForEachPassport(t *testing.T) {
 			want  []int
 		)
 
-		// add appends an operation of passport i to the batch, and notes the status that its line must get.
+		// The "add" helper appends an operation of passport i to the batch, and notes the status that the operation's line must
+		// get.
 		add := func(i int, status int, op *registry.Operation) {
 			line, err := json.Marshal(string(op.Bytes()))
 			if err != nil {
@@ -313,7 +314,7 @@ func TestOrganisationListCanBeFilteredAndPaged(t *testing.T) {
 			all = append(all, org.id)
 		}
 
-		// list follows all pages of a query, and returns the sorted identifiers.
+		// The "list" helper follows all pages of a query, and returns the sorted identifiers.
 		list := func(q wire.OrganisationQuery) (ids []registry.ID) {
 			for {
 				var page wire.OrganisationPage

@@ -51,7 +51,7 @@ func dial(b testing.TB, address string) *wireClient {
 	return &wireClient{conn, bufio.NewReaderSize(conn, 64<<10)}
 }
 
-// do sends request, and returns the length of the response body. An unsuccessful status is an error.
+// The method do sends a request, and returns the length of the response body. An unsuccessful status is an error.
 func (c *wireClient) do(request []byte) (int, error) {
 	if _, err := c.conn.Write(request); err != nil {
 		return 0, err
@@ -86,7 +86,7 @@ func (c *wireClient) do(request []byte) (int, error) {
 	return c.chunks()
 }
 
-// chunks discards a chunked body and returns its length.
+// The method chunks discards a chunked body and returns its length.
 func (c *wireClient) chunks() (total int, err error) {
 	for {
 		line, err := c.in.ReadSlice('\n')
@@ -104,9 +104,9 @@ func (c *wireClient) chunks() (total int, err error) {
 	}
 }
 
-// rate measures the throughput of the server at address in two ways. perSecond is the number of requests per second. perCPU
-// divides the number of requests by the CPU seconds that this process used, so it does not depend on other load on the machine.
-// The callback "pick" chooses the next request.
+// The function rate measures the throughput of the server at address in two ways. perSecond is the number of requests per second.
+// perCPU divides the number of requests by the CPU seconds that this process used, so it does not depend on other load on the
+// machine. The callback "pick" chooses the next request.
 func rate(b testing.TB, address string, connections int, pick func(*rand.Rand) []byte) (perSecond, perCPU float64) {
 	var done sync.WaitGroup
 	counts := make([]int, connections)
@@ -151,8 +151,8 @@ func (s *series) round(b testing.TB, address string, connections int, pick func(
 	s.cpu = append(s.cpu, cpu)
 }
 
-// compare reports the throughput of both series. It also reports the ratio of the two throughputs, once by wall-clock time and
-// once by CPU time. Each request in the series "ours" counts as n requests.
+// The function compare reports the throughput of both series. It also reports the ratio of the two throughputs, once by
+// wall-clock time and once by CPU time. Each request in the series "ours" counts as n requests.
 func compare(b *testing.B, ours, baseline *series, n float64) {
 	b.ReportMetric(n*median(ours.second), "ours/s")
 	b.ReportMetric(median(baseline.second), "theirs/s")
@@ -258,7 +258,7 @@ func signCreate(f *fixture, provider *party) *registry.Operation {
 	return p.sign(nil, d)
 }
 
-// requests returns a raw GET request for each identifier. format is the format string for the path.
+// The function requests returns a raw GET request for each identifier. The first argument is the format string for the path.
 func requests(format string, ids []registry.ID) [][]byte {
 	out := make([][]byte, len(ids))
 	for i, id := range ids {

@@ -41,8 +41,8 @@ func (f *fixture) startPost(path, contentType, from string) (*io.PipeWriter, <-c
 	return w, answered
 }
 
-// drip posts a slow body, and returns the response. It sends chunkSize bytes every 10 ms. If chunkSize is 0, it sends one byte
-// and then stalls.
+// The "drip" helper posts a slow body, and returns the response. It sends chunkSize bytes every 10 ms. If chunkSize is 0, it
+// sends one byte and then stalls.
 func (f *fixture) drip(path, contentType string, chunkSize int) answer {
 	w, answered := f.startPost(path, contentType, "192.0.2.1")
 	sent := make(chan struct{})

@@ -160,7 +160,7 @@ func TestLittleMemoryIsReservedUntilBodyArrives(t *testing.T) {
 	})
 }
 
-// thousands matches the comma in a number like 4,096.
+// The regexp thousands matches the comma in a number like 4,096.
 var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 
 // The table of budgets in limits.md must match the API's constants. A test in package node covers the table's first rows.

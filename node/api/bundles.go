@@ -24,7 +24,7 @@ const typicalPartBytes = 5 << 10
 
 var errPageFull = errors.New("the response page has reached its size limit")
 
-// bundles handles POST /v1/bundles.
+// The method bundles handles POST /v1/bundles.
 func (s proofHandlers) bundles(c *echo.Context) error { return s.serveBundles(c, lookup.AsNDJSON) }
 
 // bundlesAsJSON handles POST /v1/bundles.json.

@@ -105,7 +105,7 @@ func TestConditionalReadReturns304IfUnchanged(t *testing.T) {
 	})
 }
 
-// Once the time finalAt has passed, responses must omit it, even if they were cached before.
+// After the time in "finalAt" has passed, responses must omit that member, even if they were cached before.
 func TestCachedResponseExpiresWhenChangeBecomesFinal(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -54,8 +54,8 @@ func newCompressibleFixture(t testing.TB, with fixtureOptions) (*fixture, *party
 	return f, holder
 }
 
-// Long responses are compressed if the client accepts it, with zstd in preference to gzip. They must shrink by more than
-// a quarter, and decompress to the plain response.
+// Long responses are compressed if the client accepts compression, and zstd is preferred to gzip. Each response must shrink by
+// more than a quarter, and must decompress to the plain response.
 func TestLongResponsesAreCompressed(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -27,7 +27,7 @@ type contract struct {
 	options    *jsonschema.Schema // the schema of all DID Resolution options
 }
 
-// operation describes one method of one path in openapi.yaml.
+// The type operation describes one method of one path in openapi.yaml.
 type operation struct {
 	id, method, path string
 	parameters       []parameter
@@ -68,7 +68,7 @@ type specNode struct {
 	value   any
 }
 
-// at returns the node of a nested member or array element. It follows each $ref on the way.
+// The method "at" returns the node of a nested member or array element. It follows each $ref on the way.
 func (p specNode) at(names ...string) specNode {
 	for _, name := range names {
 		p = p.resolved()
@@ -86,7 +86,7 @@ func (p specNode) at(names ...string) specNode {
 	return p
 }
 
-// resolved follows $ref until it reaches a value.
+// The method resolved follows $ref until it reaches a value.
 func (p specNode) resolved() specNode {
 	m, _ := p.value.(map[string]any)
 	if ref, ok := m["$ref"].(string); ok {

@@ -186,7 +186,7 @@ func (d manualCluster) installPolicy(t *testing.T) {
 	d.apply(t, p)
 }
 
-// create adds a new passport to the log.
+// The method create adds a new passport to the log.
 func (d manualCluster) create(t *testing.T) {
 	t.Helper()
 	k := testkit.Key()

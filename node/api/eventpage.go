@@ -78,7 +78,7 @@ func (p *eventPages) get(now renderVersion, end uint64, want *eventQuery) *event
 	return nil
 }
 
-// put caches a page. The renderVersion must have been read before rendering began.
+// The method put adds a page to the cache. The renderVersion must have been read before rendering began.
 func (p *eventPages) put(from renderVersion, want *eventQuery, page *eventPage) {
 	if want.hasLimit() {
 		return

@@ -43,7 +43,8 @@ type Timestamp struct {
 	seconds atomic.Int64
 }
 
-// Open reads the record in a data directory. A missing or damaged file is treated as "no backup", which raises an alert.
+// Open reads the time of the last backup from a data directory. A missing or damaged file is treated as "no backup", which raises
+// an alert.
 func Open(dataDir string) *Timestamp { return open(filepath.Join(dataDir, "last-backup")) }
 
 // OpenChangeFileTimestamp is like Open, but reads the time of a registry's last change file.
@@ -66,7 +67,7 @@ func open(path string) *Timestamp {
 	return r
 }
 
-// Set records that a good backup was finished at t. The record survives a restart.
+// Set records that a good backup was finished at t. The time is saved to disk, so it survives a restart.
 func (r *Timestamp) Set(t time.Time) error {
 	line := t.UTC().Format(time.RFC3339) + "\n"
 	if err := durable.Replace(r.path, []byte(line), 0o600); err != nil {

@@ -23,7 +23,7 @@ type Group struct{ dir string }
 // memoryV1 matches this process's memory cgroup in /proc/self/cgroup, if the memory controller uses cgroup v1.
 var memoryV1 = regexp.MustCompile(`(?m)^\d+:memory:(.*)$`)
 
-// New creates a group with a limit in bytes. The caller must Close it after its processes have ended.
+// New creates a group with a limit in bytes. The caller must close the group after the group's processes have ended.
 func New(memoryLimitBytes int64) (*Group, error) {
 	own, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -98,7 +98,7 @@ func (g *Group) set(name string, value int64) error {
 	return write(g.dir, name, strconv.FormatInt(value, 10))
 }
 
-// write writes to a control file of the group in dir. A missing file gives fs.ErrNotExist.
+// The function write stores text in a control file of the group in dir. If the file is missing, the error is fs.ErrNotExist.
 func write(dir, name, text string) error {
 	f, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY, 0)
 	if err != nil {

@@ -68,12 +68,12 @@ type RequestEvent struct {
 	Staleness time.Duration // the header Dcann-Staleness
 }
 
-// shows reports whether the event is a read that observed the passport's state, which may be "not found".
+// The method shows reports whether the event is a read that observed the passport's state. That state may be "not found".
 func (e *RequestEvent) shows() bool {
 	return e.Action == Read && (e.Outcome == OK || e.Outcome == Refused && e.Refusal == registry.NotFound)
 }
 
-// reaches reports whether the event observed a state that includes the operation with this seq.
+// The method reaches reports whether the event observed a state that includes the operation with the given sequence number.
 func (e *RequestEvent) reaches(seq uint64) bool { return e.Outcome == OK && e.Seq >= seq }
 
 // PassportHistory is a passport and all calls about it, in any order.

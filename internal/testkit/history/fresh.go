@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// freshness checks the guarantees that hold at every consistency level. A response that states a staleness of N seconds must
-// include every write that was acknowledged more than N seconds before the call. It must also include every write that min_index
-// covers.
+// The function freshness checks the guarantees that hold at every consistency level. A response that states a staleness of N
+// seconds must include every write that was acknowledged more than N seconds before the call. It must also include every write
+// that min_index covers.
 func freshness(s *PassportHistory) []Violation {
 	var found []Violation
 	say := func(kind ViolationKind, e *RequestEvent, format string, args ...any) {

@@ -94,7 +94,8 @@ const (
 	stale   = wire.Stale
 )
 
-// Check must find exactly the listed violations in one passport's history, and WriteHTMLPlot must be able to render that history.
+// CheckConsistency must find exactly the listed violations in one passport's history, and WriteHTMLPlot must be able to render
+// that history.
 func TestViolationsInHistoryAreClassified(t *testing.T) {
 	t.Parallel()
 	tests := []struct {

@@ -102,8 +102,8 @@ func describe(i in, o out) string {
 	return what + ": " + o.outcome.String()
 }
 
-// operations converts the events that the model checks into porcupine operations: the linearizable reads, and all writes that can
-// affect the result.
+// The method operations converts events into porcupine operations. It includes only the events that the model checks: the
+// linearizable reads, and all writes that can affect the result.
 func (s *PassportHistory) operations() []porcupine.Operation {
 	number := map[registry.OpID]byte{"": none}
 	for _, e := range s.Events {

@@ -49,7 +49,7 @@ func (e *end) err() error {
 	return nil
 }
 
-// change runs f under the lock, and wakes both ends.
+// The method change runs f under the lock, and wakes both ends.
 func (p *pipe) change(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -62,7 +62,7 @@ func Launch(cmd *exec.Cmd) (*Process, error) {
 }
 
 // LaunchWithLog is like Launch, but appends the output to the file at logPath, so that all runs of a restarted server share one
-// file. Log and Describe do not show that output.
+// file. CapturedOutput and Describe do not show that output.
 func LaunchWithLog(cmd *exec.Cmd, logPath string) (*Process, error) {
 	log, err := os.OpenFile(logPath, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
@@ -98,7 +98,7 @@ func (p *Process) WaitForExitCode() int {
 	return p.cmd.ProcessState.ExitCode()
 }
 
-// SignalAndWait sends a signal, and then calls Wait.
+// SignalAndWait sends a signal, and then calls WaitForExitCode.
 func (p *Process) SignalAndWait(signal os.Signal) int {
 	p.Signal(signal)
 	return p.WaitForExitCode()

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Start launches cmd, and kills it when the test ends. If the test fails, it logs the end of the process's output.
+// Start launches cmd, and kills the process when the test ends. If the test fails, the end of the process's output is logged.
 func Start(t testing.TB, cmd *exec.Cmd) *Process {
 	t.Helper()
 	p, err := Launch(cmd)

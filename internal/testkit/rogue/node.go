@@ -82,7 +82,7 @@ type Node struct {
 	shown    atomic.Pointer[http.Handler]
 }
 
-// NewNode starts a Node, which responds "unavailable" until the first SetHandler. The caller must close it.
+// NewNode starts a Node, which responds "unavailable" until the first call of SetHandler. The caller must close the Node.
 func NewNode() *Node { return NewNodeAt("127.0.0.1:0") }
 
 // NewNodeAt is like NewNode, but listens on address. With an address from testkit.FreeAddress, no other test's server can take

@@ -150,7 +150,7 @@ func (r *Registry) AppendLeaf(leafType merkle.LeafType, subjectKey merkle.Key, s
 	return salt
 }
 
-// enter is like AppendLeaf, but also stores the signed object so that bundles include it.
+// The method enter is like AppendLeaf, but also stores the signed object so that bundles include it.
 func (r *Registry) enter(t merkle.LeafType, k merkle.Key, seq uint64, signed string) {
 	salt := r.AppendLeaf(t, k, seq, signed)
 	s := r.subjects[k]
@@ -203,7 +203,7 @@ func (r *Registry) SetVaultStatus(leafType merkle.LeafType, status registry.OrgS
 	r.accredit(leafType, r.Vault, status, 1)
 }
 
-// SetStrandAccepted appends Vault's acceptance of Alice's strand, or its withdrawal if accepted is false.
+// SetStrandAccepted appends r.Vault's acceptance of Alice's strand. If accepted is false, it appends a withdrawal instead.
 func (r *Registry) SetStrandAccepted(accepted bool) {
 	c := registry.AcceptanceContent{Iss: r.Vault, Sub: r.Alice, Strand: r.Strand.Digest, Accepted: &accepted, Iat: r.tick().Unix()}
 	t := merkle.TypeWithdrawn

@@ -15,8 +15,8 @@ type Gate struct {
 	Revocable string
 }
 
-// ReplaceIPWithLocalhost replaces 127.0.0.1 in address with "localhost", because that is the form that a test country's records
-// allow.
+// ReplaceIPWithLocalhost replaces 127.0.0.1 in address with "localhost", because a test country's records allow that name but not
+// the IP address.
 func ReplaceIPWithLocalhost(address string) string {
 	return strings.Replace(address, "127.0.0.1", "localhost", 1)
 }

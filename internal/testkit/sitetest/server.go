@@ -108,15 +108,15 @@ func (p *Process) Kill() {
 	}
 }
 
-// EnableLogFiles makes all runs of a server append to the server's LogFile instead of Process.Log. It also keeps the site's
-// directory if the test fails. Use it for long tests, and call it before WithEnv and WithCommandPrefix.
+// EnableLogFiles makes all runs of a server append to the server's LogFile instead of Process.CapturedOutput. It also keeps the
+// site's directory if the test fails. Use it for long tests, and call it before WithEnv and WithCommandPrefix.
 func (s *Site) EnableLogFiles() { s.keepsLogs = true }
 
 // LogFile returns the path of the file to which the named server logs after a call to EnableLogFiles.
 func (s *Site) LogFile(serverName string) string { return s.Path(serverName + ".log") }
 
-// lastLines returns the last lines of each log file, for the test's output. The output needs them because CI deletes the files
-// with its machine.
+// lastLines returns the last lines of each log file, for the test's output. The lines are copied there because the log files are
+// lost when CI deletes its machine.
 func (s *Site) lastLines() string {
 	var text strings.Builder
 	files, _ := filepath.Glob(s.LogFile("*"))

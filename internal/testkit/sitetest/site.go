@@ -113,7 +113,7 @@ func (s *Site) WithMemoryLimit(maxBytes int64) (*Site, error) {
 	return s.WithCommandPrefix(group.CommandPrefix()...), nil
 }
 
-// Must ends the test on an error.
+// Must checks err, and ends the test if err is not nil.
 func (s *Site) Must(err error) {
 	s.T.Helper()
 	if err != nil {
@@ -176,7 +176,7 @@ func (s *Site) ExpectOutput(wantText, commandFormat string, args ...any) {
 	}
 }
 
-// ExpectFailure runs a command that must fail and give this reason.
+// ExpectFailure runs a command that must fail with an error that contains wantError.
 func (s *Site) ExpectFailure(wantError, commandFormat string, args ...any) {
 	s.T.Helper()
 	if out, err := s.TryRun(commandFormat, args...); err == nil || !strings.Contains(err.Error(), wantError) {

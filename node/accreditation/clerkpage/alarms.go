@@ -15,9 +15,9 @@ import (
 // Alarm returns the clerks' last decision on an application if the registry's status contradicts it. Otherwise it returns nil.
 func (r *row) Alarm() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
-// unapproved detects an application that is accredited in the registry, although the clerks' last decision on it was not an
-// approval. The method returns that decision, or nil. An approval covers the whole record, so decisions older than an approval
-// are ignored.
+// The method unapproved detects an application that is accredited in the registry, although the clerks' last decision on it was
+// not an approval. The method returns that decision, or nil. An approval covers the whole record, so decisions older than an
+// approval are ignored.
 func (r *row) unapproved() *note {
 	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
 	for i, n := range r.Notes {

@@ -40,8 +40,8 @@ const (
 // detect changes.
 func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
 
-// staleness describes what has changed since the form was shown, or returns "" if nothing has. The argument is the form's
-// fingerprint, from view.Read.
+// The method staleness describes what has changed since the form was shown, or returns "" if nothing has. The argument is the
+// form's fingerprint, from view.Read.
 func (v view) staleness(read string) string {
 	switch {
 	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
@@ -70,8 +70,8 @@ func (v view) Mail() string {
 		escape("Your application for accreditation: "+v.Name))
 }
 
-// read fetches an organisation's current application, and runs its checks. The argument "typed" is the organisation's ID, not yet
-// parsed.
+// The method read fetches an organisation's current application, and runs the checks on it. The argument "typed" is the
+// organisation's ID, not yet parsed.
 func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v view, _ error) {
 	id, err := input.ParseID(typed)
 	if err != nil {
@@ -142,8 +142,8 @@ func (d *Server) showUnsaved(w http.ResponseWriter, r *http.Request, why error) 
 	return show(w, status, "unsaved", title, content)
 }
 
-// decide handles the application's form. It either saves a decision, or only rechecks the domain. If no decision is saved, the
-// response shows the clerk's typed note again, so that the note is not lost.
+// The method decide handles the application's form. It either saves a decision, or only rechecks the domain. If no decision is
+// saved, the response shows the clerk's typed note again, so that the note is not lost.
 func (d *Server) decide(w http.ResponseWriter, r *http.Request) error {
 	if err := r.ParseForm(); err != nil {
 		return err

@@ -41,8 +41,8 @@ type scan struct {
 	done chan struct{}
 	err  error // set before the done channel is closed
 
-	// opened holds the applications that clerks opened during the scan, because the scan may have read older versions. It is
-	// guarded by listCache.mu.
+	// This map holds the applications that clerks opened during the scan, because the scan may have read older versions. The map
+	// is guarded by listCache.mu.
 	opened map[registry.ID]*accreditation.Entry
 }
 
@@ -114,10 +114,11 @@ func (c *listCache) latest() *listing {
 	return c.last
 }
 
-// age uses the wall clock, because the monotonic clock stops while a laptop is suspended.
+// The method age returns how old a list is. It uses the wall clock, because the monotonic clock stops while a laptop is
+// suspended.
 func (c *listCache) age(l *listing) time.Duration { return c.now().Sub(l.began.Round(0)).Abs() }
 
-// update puts an application that was just fetched into the list, and returns the new list. There must be a list already.
+// The method update puts a newly fetched application into the list, and returns the new list. There must be a list already.
 func (c *listCache) update(e *accreditation.Entry) *listing {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -177,7 +178,7 @@ func (c *listCache) read(ctx context.Context) (*listing, error) {
 	return l, nil
 }
 
-// finish ends the running scan. A failed scan leaves the last list in place.
+// The method finish ends the running scan. A failed scan leaves the last list in place.
 func (c *listCache) finish(l *listing, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -57,7 +57,7 @@ func (r *row) Overtaken() bool {
 	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].appliesTo(&r.Entry)
 }
 
-// settled reports whether the organisation needs no attention: it is not in the queue, and has no alarm.
+// The method settled reports whether the organisation needs no attention: it is not in the queue, and has no alarm.
 func (r *row) settled() bool { return r.Waits == "" && r.Alarm() == nil }
 
 // rows returns the rows that await a decision or have an alarm, oldest first. It does not fill in their look-alikes.
@@ -136,7 +136,7 @@ func (d *Server) currentRows(ctx context.Context) (*listing, []*row, error) {
 	return l, rows, err
 }
 
-// list shows the rows that have a given verdict. For a search, it shows all matching rows, whether open or settled.
+// The method list shows the rows that have a given verdict. For a search, it shows all matching rows, whether open or settled.
 func (d *Server) list(w http.ResponseWriter, r *http.Request) error {
 	l, rows, err := d.currentRows(r.Context())
 	if err != nil {
@@ -241,8 +241,8 @@ func (d *Server) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 // reportedFor is how long a decision that needs no signature stays in the decision file.
 const reportedFor = 7 * 24 * time.Hour
 
-// decisions serves the decision file for "dcann sign". A decision that needs a signature stays in the file until the registry has
-// applied it.
+// The method decisions serves the decision file for "dcann sign". A decision that needs a signature stays in the file until the
+// registry has applied the decision.
 func (d *Server) decisions(w http.ResponseWriter, r *http.Request) error {
 	l, err := d.cache.fresh(r.Context())
 	if err != nil {

@@ -17,7 +17,7 @@ type listing struct {
 	took  time.Duration // how long its scan took
 
 	listed map[registry.ID]*accreditation.Entry // all organisations, as the scan found them
-	// newer holds the entries that a clerk has opened since the scan began, if they differ from what the scan found.
+	// The field "newer" holds the entries that a clerk has opened since the scan began, if they differ from what the scan found.
 	newer map[registry.ID]*accreditation.Entry
 	index accreditation.LookAlikeIndex
 
@@ -53,7 +53,7 @@ func (l *listing) entry(id registry.ID) *accreditation.Entry {
 	return cmp.Or(l.newer[id], l.listed[id])
 }
 
-// with returns a copy of the listing in which e replaces the organisation's earlier entry.
+// The method "with" returns a copy of the listing in which e replaces the organisation's earlier entry.
 func (l *listing) with(e *accreditation.Entry) *listing {
 	if known := l.entry(e.ID); known != nil && sameApplication(known, e) {
 		return l

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// note records one decision of a clerk. An empty verdict withdraws the previous decision.
+// A note records one decision of a clerk. An empty verdict withdraws the previous decision.
 type note struct {
 	accreditation.Decision
 	Head    registry.OpID `json:"head"`
@@ -74,7 +74,7 @@ func notesIn(tx *bolt.Tx, id registry.ID) (all []note, _ error) {
 	return all, nil
 }
 
-// fill loads each row's notes.
+// The method fill loads each row's notes.
 func (s notes) fill(rows ...*row) error {
 	return s.db.View(func(tx *bolt.Tx) error {
 		for _, r := range rows {
@@ -88,7 +88,7 @@ func (s notes) fill(rows ...*row) error {
 	})
 }
 
-// each calls f for each organisation that has notes.
+// The method "each" calls f for every organisation that has notes.
 func (s notes) each(f func(registry.ID, []note)) error {
 	return s.db.View(func(tx *bolt.Tx) error {
 		return tx.Bucket(bucket).ForEach(func(key, _ []byte) error {
@@ -103,8 +103,8 @@ func (s notes) each(f func(registry.ID, []note)) error {
 
 var errNewerNote = errors.New("another decision on this application was saved at the same time")
 
-// add stores a note, and returns when it is on disk. The argument "known" is the number of notes that the caller has seen for the
-// organisation. If the database has a different number, add returns errNewerNote.
+// The method add stores a note, and returns when the note is on disk. The argument "known" is the number of notes that the caller
+// has seen for the organisation. If the database has a different number, the error is errNewerNote.
 func (s notes) add(id registry.ID, n note, known int) error {
 	return s.db.Update(func(tx *bolt.Tx) error {
 		earlier, err := notesIn(tx, id)
