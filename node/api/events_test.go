@@ -215,7 +215,7 @@ func TestFutureCursorIsRejectedUnlessNodeLags(t *testing.T) {
 			ops = append(ops, f.newPassport())
 		}
 
-		cl.onReadIndex = func() { // simulates a lagging node that catches up during ReadIndex
+		cl.onReadIndex = func() { // simulates a lagging node that catches up while the request waits
 			for i := 0; f.store.NextLogPosition() < beyond.Next; i++ {
 				if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
 					t.Error(err)
@@ -375,7 +375,7 @@ func TestConcurrentEventStreamsAreLimited(t *testing.T) {
 	})
 }
 
-// passports creates the given number of passports, without strands.
+// The method passports creates the given number of passports, without strands.
 func (f *fixture) passports(many int) {
 	f.Helper()
 	var body []byte
@@ -454,8 +454,8 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 	})
 }
 
-// Close must also end a stream that is so far behind that it never waits for new events. A client that does not follow the log
-// must get a read error, because a clean end would imply that it has received all events.
+// Close must also end a stream that is so far behind that it never waits for new events. If the request has follow=false, the
+// client must get a read error, because a clean end would imply that it has received all events.
 func TestLaggingStreamEndsWhenServerCloses(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

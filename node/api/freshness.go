@@ -40,9 +40,9 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness
 
 // bounded returns the freshness headers for a bounded read, or rejects the read.
 //
-// The data's age is read twice: first by CheckBoundedRead, and then for the header. Between the two readings, the clock may jump
-// or the process may be paused. The second reading is therefore checked too, so that the header never shows an age above the
-// bound.
+// The data's age is read twice: first by CheckStalenessWithinLimit, and then for the header. Between the two readings, the clock
+// may jump or the process may be paused. The second reading is therefore checked too, so that the header never shows an age above
+// the bound.
 func (s *localState) bounded() (lookup.FreshnessHeaders, error) {
 	if err := s.cluster.CheckStalenessWithinLimit(); err != nil {
 		return lookup.FreshnessHeaders{}, err
@@ -56,7 +56,7 @@ func (s *localState) bounded() (lookup.FreshnessHeaders, error) {
 	return s.asOfAge(age, true), nil
 }
 
-// linearizable waits until this node has applied every write that was acknowledged before the call (Raft's ReadIndex).
+// The method linearizable waits until this node has applied every write that was acknowledged before the call (Raft's ReadIndex).
 func (s *localState) linearizable(ctx context.Context) (lookup.FreshnessHeaders, error) {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()

@@ -56,7 +56,7 @@ type fixtureOptions struct {
 	zone   state.TrustFunc
 }
 
-// newFixture starts a registry with a policy. It is closed when the test ends.
+// newFixture starts a registry with a policy. The registry is closed when the test ends.
 func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	t.Helper()
 	dir := t.TempDir()
@@ -249,7 +249,7 @@ func (f *fixture) post(path, contentType string, body []byte, header ...string) 
 	return f.do(http.MethodPost, path, body, append(header, "Content-Type", contentType)...)
 }
 
-// want checks the response's status, and returns the response.
+// The method want checks the response's status, and returns the response.
 func (a answer) want(t testing.TB, status int) answer {
 	t.Helper()
 	if a.StatusCode != status {
@@ -258,7 +258,7 @@ func (a answer) want(t testing.TB, status int) answer {
 	return a
 }
 
-// problem checks the status and the kind of a problem document, and returns it.
+// problem returns the response's problem document, after checking its status and kind.
 func (a answer) problem(t testing.TB, kind registry.Kind) wire.Problem {
 	t.Helper()
 	a.want(t, wire.StatusOf(kind))
@@ -322,7 +322,8 @@ func (p *party) send(op *registry.Operation) wire.Submitted {
 	return done
 }
 
-// update changes the record and submits it. If change is nil, it submits the same record as a new operation.
+// The method update applies change to the record, and submits the result. If change is nil, it submits the same record as a new
+// operation.
 func (p *party) update(change func(*registry.Record), disclosures ...registry.Disclosure) wire.Submitted {
 	p.f.Helper()
 	if change != nil {

@@ -16,8 +16,8 @@ import (
 // these reads. A resolver does not.
 type recordHandlers struct{ *localState }
 
-// history handles GET /v1/records/{did}/operations. It returns all accepted operations, oldest first, including those that a key
-// recovery has undone.
+// The method history handles GET /v1/records/{did}/operations. It returns all accepted operations, oldest first, including those
+// that a key recovery has undone.
 func (s recordHandlers) history(c *echo.Context) error {
 	r := c.Request()
 	id, err := lookup.ParseIDParam(c)

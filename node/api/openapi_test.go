@@ -24,7 +24,7 @@ func mustLoadContract(t testing.TB) *contract {
 	return c
 }
 
-// conforms validates a response against openapi.yaml. The fixture calls it for every response in every test.
+// The method conforms validates a response against openapi.yaml. The fixture calls this method for every response in every test.
 func (a answer) conforms(t testing.TB) {
 	t.Helper()
 	if err := mustLoadContract(t).check(a); err != nil {

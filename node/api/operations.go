@@ -133,8 +133,8 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// parse parses a signed object and verifies its signature. At most one call per CPU runs at a time. If the signature is bad,
-// parse notes that in the object but returns no error, because other errors take precedence. Cluster.Submit rejects the object
+// The method parse decodes a signed object and verifies its signature. At most one call per CPU runs at a time. A bad signature
+// is recorded in the object and causes no error here, because other errors take precedence. Cluster.Submit rejects the object
 // later.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
@@ -210,7 +210,8 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 // maxClockSkew is the largest difference that overLimit assumes between the leader's clock and this node's.
 const maxClockSkew = time.Minute
 
-// submitted sends the response for an accepted signed object: 201 if it is new, and 200 if it was accepted earlier.
+// The method submitted sends the response for an accepted signed object: 201 if the object is new, and 200 if it was accepted
+// earlier.
 func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 	status := http.StatusCreated
 	if r.Duplicate {
@@ -230,7 +231,7 @@ func (s *writeHandlers) submitted(c *echo.Context, r state.Result) error {
 	return nil
 }
 
-// appendSubmitted writes wire.Submitted.
+// appendSubmitted appends r to dst as the JSON of a wire.Submitted.
 func appendSubmitted(dst []byte, r state.Result) []byte {
 	dst = append(dst, `{"id":`...)
 	dst = lookup.AppendString(dst, r.ID)

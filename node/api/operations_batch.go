@@ -196,7 +196,7 @@ func batchLine(text []byte) ([]byte, error) {
 // parseLine parses a line's operation, and returns the preceding line for the same identifier, or nil.
 func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Operation, previous *batchItem, _ error) {
 	var id registry.ID
-	// Call place even after a panic, because later lines wait for this call.
+	// Call the function "place" even after a panic, because later lines wait for this call.
 	defer func() { previous = place(id) }()
 
 	object, err := s.parse(state.OperationCommand, raw)

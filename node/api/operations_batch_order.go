@@ -7,7 +7,7 @@ import (
 // lineOrder finds, for each line of a batch, the preceding line with the same identifier. Lines are parsed in parallel, and a
 // line's identifier is known only after parsing. Each line therefore waits until the line before it has recorded its identifier.
 type lineOrder struct {
-	// last holds the latest line for each identifier. Only one line at a time accesses it.
+	// The map "last" holds the latest line for each identifier. Only one line's goroutine at a time accesses the map.
 	last   map[registry.ID]*batchItem
 	placed chan struct{} // closed when all lines so far have recorded their identifiers
 }
@@ -21,7 +21,7 @@ func newLineOrder() *lineOrder {
 	return o
 }
 
-// next adds a line. Call it from one goroutine, in the order of the lines.
+// The method next adds a line. Call the method from one goroutine, in the order of the lines.
 func (o *lineOrder) next(item *batchItem) placeLine {
 	turn, placed := o.placed, make(chan struct{})
 	o.placed = placed

@@ -16,7 +16,7 @@ import (
 // maxExamined is how many organisations a search may examine for one page of results.
 const maxExamined = 4096
 
-// organisations handles GET /v1/organisations.
+// The method organisations handles GET /v1/organisations.
 func (s recordHandlers) organisations(c *echo.Context) error {
 	r := c.Request()
 	q, fresh, err := lookup.ParseReadQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,

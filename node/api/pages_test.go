@@ -105,7 +105,7 @@ func TestPagedListIncludesEveryOrganisation(t *testing.T) {
 			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
 		}
 
-		// The table maps a page's limit to the number of pages that the n organisations fill.
+		// The table maps each page size to the number of pages that the n organisations fill.
 		for limit, pages := range map[int]int{wire.MaxPage: 1, lookup.EntriesPerRenderStep + 2: 2, 5: 7} {
 			seen := map[registry.ID]bool{}
 			q := wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}

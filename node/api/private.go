@@ -18,8 +18,8 @@ import (
 // needs these disclosures, because a key recovery can restore an earlier version.
 const paramEarlier = "earlier"
 
-// private handles POST /v1/records/{did}/private. It returns all strands of a passport to the holder, including the private ones.
-// The body is a request signed by the holder (registry.Ask). The response is never cached.
+// The method private handles POST /v1/records/{did}/private. It returns all strands of a passport to the holder, including the
+// private ones. The body is a request signed by the holder (registry.Ask). The response is never cached.
 func (s recordHandlers) private(c *echo.Context) error {
 	id, err := lookup.ParseIDParam(c)
 	if err != nil {

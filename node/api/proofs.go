@@ -72,7 +72,7 @@ func checkPrefix(prefix string, p *state.Publication) error {
 
 type proofHandlers struct{ *localState }
 
-// checkpoint handles GET /checkpoint (C2SP tlog-tiles).
+// The method checkpoint handles GET /checkpoint (C2SP tlog-tiles).
 func (s proofHandlers) checkpoint(c *echo.Context) error {
 	_, fresh, err := lookup.ParseReadQuery(c.Request())
 	if err != nil {
@@ -92,8 +92,8 @@ func (s proofHandlers) checkpoint(c *echo.Context) error {
 	return lookup.WriteText(c, p.Note)
 }
 
-// tile handles GET /tile/…, which returns hashes or entries of the published log. With pending=true, it also serves tiles that no
-// published checkpoint covers yet. An auditor needs such tiles before it cosigns the next checkpoint.
+// The method tile handles GET /tile/…, which returns hashes or entries of the published log. With pending=true, it also serves
+// tiles that no published checkpoint covers yet. An auditor needs such tiles before it cosigns the next checkpoint.
 func (s proofHandlers) tile(c *echo.Context) error {
 	r := c.Request()
 	q, err := lookup.ParseQuery(r, wire.ParamEpoch, wire.ParamPending)
@@ -227,11 +227,13 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 	})
 }
 
-// prover builds a bundle. It calls step for each entry that it reads, and stops if step returns an error.
+// A prover builds a bundle. It calls the function "step" for each entry that it reads, and stops if that function returns an
+// error.
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
-// bundle sends the bundle that the prover builds. Most bundles are short, and are built at once. If a bundle turns out to be
-// long, it is built again as a lookup.ThrottledPage. Such a page waits in a queue, and pauses while the machine is overloaded.
+// The method bundle builds a bundle with the given prover, and sends it. Most bundles are short, and are built at once. If a
+// bundle turns out to be long, it is built again as a lookup.ThrottledPage. Such a page waits in a queue, and pauses while the
+// machine is overloaded.
 //
 // The callback "needed" returns a log size. If the query has sealed=true, this method first waits for the published log to reach
 // that size.

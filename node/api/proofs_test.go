@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// trust waits until the whole log is published, and returns a proof.Trust for the checkpoint key that the registry advertises.
+// The method trust waits until the whole log is published, and returns a proof.Trust for the checkpoint key that the registry
+// advertises.
 func (f *fixture) trust() *proof.Trust {
 	f.Helper()
 	testkit.Eventually(f, "the journal is published", func() bool {

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// generator generates the requests of TestAPIMatchesOpenAPIForRandomRequests. So that many requests succeed, it uses the
-// identifiers of existing records. The registry holds records in every state.
+// A generator builds the requests of TestAPIMatchesOpenAPIForRandomRequests. It uses the identifiers of existing records, so that
+// many requests succeed. The registry holds records in every state.
 type generator struct {
 	f        *fixture
 	contract *contract

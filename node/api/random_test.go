@@ -66,7 +66,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 // TestApprovalMustMatchItsOperation cover them.
 var compoundOperations = []string{"submitApproval", "submitArrival", "submitDeparture", "postRecordBundle"}
 
-// serve calls the handler directly, which is cheaper than sending r over a connection.
+// The method serve passes r directly to the handler, which is cheaper than sending r over a connection.
 func (g *generator) serve(r *request) answer {
 	req := httptest.NewRequestWithContext(g.f.Context(), r.method, r.target(), bytes.NewReader(r.body))
 	req.Header = r.header
@@ -79,7 +79,7 @@ func (g *generator) serve(r *request) answer {
 	return answer{res, recorder.Body.Bytes()}
 }
 
-// request is a valid or invalid request generated from openapi.yaml.
+// A request is an HTTP request, valid or invalid, that was generated from openapi.yaml.
 type request struct {
 	op     *operation
 	method string
@@ -209,8 +209,8 @@ func (r *request) bodyViolation(options map[string]any) error {
 	return err
 }
 
-// request returns a random request for a random operation. One request in four also gets a random method or content type, or
-// extra query parameters.
+// The method request returns a random request for a random operation. One request in four also gets a random method or content
+// type, or extra query parameters.
 func (g *generator) request(rng *rand.Rand) *request {
 	op := pick(rng, g.contract.operations)
 	r := &request{op: op, method: op.method, header: make(http.Header)}

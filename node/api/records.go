@@ -44,7 +44,7 @@ func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, err
 	return v, nil
 }
 
-// version reads the record at the version that the query selects.
+// The method version returns the record at the version that the query selects.
 func (o nodeRecords) version(want lookup.Query) (*view.Record, error) {
 	switch {
 	case o.state.Policy() == nil:

@@ -434,7 +434,8 @@ func TestDIDURLCanSelectServiceOrFragment(t *testing.T) {
 		path := wire.PathIdentifiers + string(holder.id)
 		const base = "https://vault.example/base/s/a/" // the provider's first endpoint, followed by the strand's path
 
-		// The table maps a query to the redirect's target, or to "" if the reference points outside base and must be refused.
+		// The table maps a query to the redirect's target. The target is "" if the reference points outside the base URL and must
+		// be refused.
 		for q, want := range map[string]string{
 			"?service=strand-1":                         base,
 			"?service=strand-1&relativeRef=":            base,

@@ -123,8 +123,8 @@ func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 			})
 		}
 
-		// The following lookups must not queue behind the waiting fetches. When those fetches fail, the circuit breaker must stay
-		// closed for these lookups.
+		// The following lookups must not queue behind the waiting fetches. They must also succeed after those fetches have
+		// failed, so the circuit breaker must stay closed.
 		for _, holder := range changed[:15] {
 			time.Sleep(time.Second)
 			began := time.Now()

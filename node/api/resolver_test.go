@@ -73,7 +73,7 @@ func (b *twoCountries) Remaining(registry.Country) []registry.Country {
 	return []registry.Country{"xb", "xc"}
 }
 
-// These mirror two limits of the resolver, so that the tests can exceed them.
+// These constants copy two limits of the resolver, so that the tests can exceed the limits.
 const (
 	missBurstSeconds = 120 // the allowed burst of cache misses, as a multiple of MissesPerSecond
 	countryFetches   = 16  // the maximum concurrent lookups per batch and country
@@ -196,7 +196,7 @@ func TestResolverCacheDropsOutdatedResponses(t *testing.T) {
 		alice, vault, d := b.home.passportWithProvider("https://a.example/")
 		path := wire.RecordPath(alice.id)
 
-		// warm clears any injected failure, and repeats the lookup until the passport's response is cached.
+		// The function "warm" clears any injected failure, and repeats the lookup until the passport's response is cached.
 		warm := func() {
 			b.failure.Store(resolver.Kind(""))
 			testkit.Eventually(t, "the rendered answer is kept", func() bool {
@@ -326,7 +326,7 @@ func TestResolverReturns304ForUnchangedRecord(t *testing.T) {
 	})
 }
 
-// A passport has moved to xb, and its home country is suspended. The resolver finds it with ?hint=xb, and serves a
+// A passport has moved to xb, and its home country is suspended. The resolver finds the passport with ?hint=xb, and serves a
 // bundle that verifies. A hint must be a country code in lower case.
 func TestResolverServesBundleWithCountryHint(t *testing.T) {
 	t.Parallel()
@@ -406,7 +406,7 @@ func TestResolverServesMultiPageBundle(t *testing.T) {
 	})
 }
 
-// move transfers a passport with one strand from the home country to xb.
+// The method move transfers a passport with one strand from the home country to xb.
 func (b *twoCountries) move(t *testing.T, alice *party, d registry.Disclosure) {
 	record := wire.RecordPath(alice.id)
 	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))

@@ -46,7 +46,7 @@ func newManualFixture(t *testing.T) (*fixture, manualCluster) {
 	return f, d
 }
 
-// seal appends the given number of seals to the log. A seal commits to all entries before it.
+// The method seal appends the given number of seals to the log. A seal commits to all entries before it.
 func (d manualCluster) seal(t *testing.T, times int) {
 	t.Helper()
 	d.apply(t, slices.Repeat([]state.Proposal{state.SealProposal()}, times)...)

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// noPrivateReads is a transport that fails private reads with an error of this kind. If the kind is empty, it forwards them.
+// noPrivateReads is a transport that fails private reads. Its value is the error's kind. If the value is empty, the transport
+// forwards the reads.
 type noPrivateReads registry.Kind
 
 func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -19,7 +19,7 @@ import (
 // statusHandlers serve the registry's description, the node's home page, and its copy of the root zone.
 type statusHandlers struct{ *localState }
 
-// registry handles GET /.well-known/dcann-registry, which returns the registry's country, keys, policy and limits.
+// The method registry handles GET /.well-known/dcann-registry, which returns the registry's country, keys, policy and limits.
 func (s statusHandlers) registry(c *echo.Context) error {
 	if _, err := lookup.ParseQuery(c.Request()); err != nil {
 		return err

@@ -201,12 +201,13 @@ func TestSubmittedStatementsAreValidated(t *testing.T) {
 // faultyCluster wraps a Cluster, so that a test can inject errors and delays.
 type faultyCluster struct {
 	Cluster
-	bounded, read, wait, ready error // the results of CheckBoundedRead, ReadIndex, WaitIndex and Ready
-	// cutOff makes CheckBoundedRead fail. A test may change it while requests are being served.
+	// The results of CheckStalenessWithinLimit, AwaitAcknowledgedWrites, AwaitAppliedIndex and CheckReady, in this order.
+	bounded, read, wait, ready error
+	// cutOff makes CheckStalenessWithinLimit fail. A test may change cutOff while requests are being served.
 	cutOff      atomic.Bool
 	fault       error                 // the error of every write
-	onReadIndex func()                // called during ReadIndex
-	onWait      func(context.Context) // called with the context of ReadIndex, WaitIndex and Submit
+	onReadIndex func()                // called during AwaitAcknowledgedWrites
+	onWait      func(context.Context) // called with the context of Submit and of both Await methods
 	staleness   func() (time.Duration, bool)
 	submit      func() (state.Result, error)
 	delay       time.Duration // how long Submit waits, unless Submit's context ends earlier
@@ -265,8 +266,8 @@ func (c *faultyCluster) Submit(ctx context.Context, o registry.Signed) (state.Re
 	return c.Cluster.Submit(ctx, o)
 }
 
-// Each consistency level must call the matching Cluster method (CheckBoundedRead, ReadIndex or WaitIndex), and pass that method's
-// error to the client.
+// Each consistency level must call the matching Cluster method (CheckStalenessWithinLimit, AwaitAcknowledgedWrites or
+// AwaitAppliedIndex), and pass that method's error to the client.
 func TestEachConsistencyLevelIsEnforced(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -291,7 +292,7 @@ func TestEachConsistencyLevelIsEnforced(t *testing.T) {
 		}
 
 		for _, path := range paths {
-			// Only CheckBoundedRead succeeds, which is enough for the default level.
+			// Only CheckStalenessWithinLimit succeeds, which is enough for the default level.
 			cl.bounded = nil
 			cl.read = noLeader
 			cl.wait = context.DeadlineExceeded
@@ -307,7 +308,7 @@ func TestEachConsistencyLevelIsEnforced(t *testing.T) {
 
 			f.get(withQuery(path, "min_index=1")).want(t, 200)
 
-			// Now only CheckBoundedRead fails.
+			// Now only CheckStalenessWithinLimit fails.
 			cl.bounded, cl.read, cl.wait = noLeader, nil, nil
 			f.get(path).problem(t, registry.Unavailable)
 			f.get(withQuery(path, "consistency=bounded")).problem(t, registry.Unavailable)

@@ -64,7 +64,7 @@ func WriteChangeFile(w io.Writer, h ChangeFileHeader, entries iter.Seq2[state.En
 	}
 
 	sum := sha256.New()
-	// After an error, a bufio.Writer fails every later write, so it is enough to check a later one.
+	// The errors of these first writes can be ignored. After an error, a bufio.Writer fails every later write too.
 	out := bufio.NewWriterSize(io.MultiWriter(w, sum), chunk)
 	_, _ = out.WriteString(changesMagic)
 	if err := writeBlock(out, text); err != nil {
@@ -181,7 +181,7 @@ func (in *changesReader) entry() (state.Entry, error) {
 	return state.Entry{Index: prefix.Index, Term: prefix.Term, Configuration: prefix.Configuration, Data: data}, err
 }
 
-// end verifies the checksum, and that nothing follows it.
+// The method end verifies the checksum, and checks that nothing follows the checksum.
 func (in *changesReader) end() error {
 	offset := in.offset
 	got := in.sum.Sum(nil)
@@ -203,7 +203,7 @@ func (in *changesReader) end() error {
 	return err
 }
 
-// block reads a block with a 4-byte length prefix.
+// The method block returns the next block, which is stored after a 4-byte length.
 func (in *changesReader) block() ([]byte, error) {
 	raw, err := in.read(4)
 	if err != nil {

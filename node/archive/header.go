@@ -153,7 +153,7 @@ func (h *Header) encode() ([]byte, error) {
 	return append(b, sum[:]...), nil
 }
 
-// json returns the canonical JSON of the header.
+// The method json returns the canonical JSON of the header.
 func (h *Header) json() ([]byte, error) {
 	canonical := *h
 	canonical.Created = h.Created.UTC().Round(0)
@@ -171,7 +171,7 @@ func (h *Header) json() ([]byte, error) {
 	return text, nil
 }
 
-// decodePrefix reads magic, version and the length of the header.
+// decodePrefix checks the magic and the format version, and returns the length of the header.
 func decodePrefix(b []byte) (headerLen int, err error) {
 	if bytes.HasPrefix(b, []byte(ChangeFilePrefix)) {
 		return 0, intactError{&DamagedError{Detail: "this is a change file: expected the full backup that it follows"}}

@@ -78,7 +78,7 @@ type Receiver struct {
 	// an io.Writer, and so must not modify its caller's bytes.
 	scratch []byte
 
-	made   bool // the temporary directory has been created, so remove must delete it
+	made   bool // the temporary directory exists, and must be deleted after a failure
 	err    error
 	closed bool // finished or aborted
 }
@@ -127,7 +127,7 @@ func (r *Receiver) reportProgress() {
 	r.progress(r.done, r.total)
 }
 
-// consume processes at least one byte of p, and returns how many.
+// consume processes at least one byte of p, and returns the number of bytes processed.
 func (r *Receiver) consume(p []byte) (int, error) {
 	switch {
 	case r.left > 0:
@@ -144,7 +144,7 @@ func (r *Receiver) consume(p []byte) (int, error) {
 	return 0, &DamagedError{Offset: r.done, Detail: fmt.Sprintf("at least %d bytes follow the end", len(p))}
 }
 
-// writeContent writes the next bytes of the current file. After its last byte, the file's checksum is expected.
+// writeContent writes the next bytes of the current file. After the file's last byte, the Receiver expects the file's checksum.
 func (r *Receiver) writeContent(p []byte) (int, error) {
 	want := int(min(int64(len(p)), r.left, chunk))
 	r.scratch = append(r.scratch[:0], p[:want]...)
@@ -310,8 +310,8 @@ func (r *Receiver) diskError(err error) error {
 	return fmt.Errorf("cannot receive an archive to %s: %w", r.dir, err)
 }
 
-// Finish checks that the archive is complete, and moves it into place. When it returns nil, dir is complete and synced. It may be
-// called only once.
+// Finish checks that the archive is complete, and moves the unpacked files into place. When Finish returns nil, the target
+// directory is complete and synced. Finish may be called only once.
 func (r *Receiver) Finish() (Header, error) {
 	if r.closed {
 		return Header{}, errors.New("cannot receive an archive: the transfer has already finished")

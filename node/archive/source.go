@@ -74,7 +74,7 @@ func (s *SourceDir) Reader() io.ReadCloser {
 	return r
 }
 
-// reader produces the archive on the fly: the header, then each file followed by its checksum, then the final checksum.
+// A reader produces the archive on the fly: the header, then each file followed by its checksum, then the final checksum.
 type reader struct {
 	src         *SourceDir
 	pending     []byte    // header or checksum bytes, which are returned before anything else

@@ -14,7 +14,7 @@ import (
 // This file implements raft.LogStore on top of a BoltStore. It keeps a checksum in the Extensions field of each entry, and
 // verifies the checksum whenever the entry is read.
 
-// bounds holds the indexes of the first and the last entry. Both are 0 if the log is empty.
+// The type bounds holds the indexes of the first and the last entry. Both are 0 if the log is empty.
 type bounds struct{ first, last uint64 }
 
 func (b bounds) expect(want bounds) error {
@@ -111,7 +111,7 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	return nil
 }
 
-// spans reports whether index is within the bounds of the log.
+// The method spans reports whether index is within the bounds of the log.
 func (f *File) spans(index uint64) bool {
 	b := f.bounds.Load()
 	return b.last > 0 && b.first <= index && index <= b.last

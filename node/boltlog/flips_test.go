@@ -24,7 +24,7 @@ type logContents struct {
 	Values      []string
 }
 
-// read opens the log at path and reads everything in it.
+// The method read opens the log at path, and loads all its contents into h.
 func (h *logContents) read(path string) error {
 	db, err := Open(path, unsynced(0))
 	if err != nil {
@@ -40,7 +40,7 @@ func (h *logContents) read(path string) error {
 		if err := db.GetLog(i, &l); err != nil {
 			return err
 		}
-		l.AppendedAt = time.Time{} // Raft uses it only for metrics
+		l.AppendedAt = time.Time{} // Raft uses this field only for metrics
 		if len(l.Data) == 0 {
 			l.Data = nil // nil and an empty slice mean the same
 		}
@@ -72,7 +72,7 @@ func sampleLog(t *testing.T, restored int) (path string) {
 		must(t, db.Set([]byte("LastVoteCand"), []byte(candidate)))
 	}
 
-	// store appends one entry of each size, beginning at index.
+	// The function "store" appends one entry of each size, beginning at index.
 	store := func(index, term uint64, sizes ...int) {
 		for i, size := range sizes {
 			data := bytes.Repeat([]byte("signed "), size/7+1)[:size]
@@ -122,7 +122,7 @@ func newCorruptor(t *testing.T, path string) *corruptor {
 	return c
 }
 
-// used returns the length of the file without its trailing zeros.
+// The method used returns the length of the file without its trailing zeros.
 func (c *corruptor) used() int { return len(bytes.TrimRight(c.whole, "\x00")) }
 
 // setByte checks a copy of the file in which one byte is changed.
@@ -232,8 +232,8 @@ func TestCorruptPagePointerIsDetected(t *testing.T) {
 	c := newCorruptor(t, sampleLog(t, 1500)) // large enough that the values bucket gets its own page
 	head := c.head()
 
-	// follow walks Bolt's tree, and redirects each page reference to every page in turn. A page header has the kind at byte 8 and
-	// the element count at byte 10.
+	// The function "follow" walks Bolt's tree, and redirects each page reference to every page in turn. A page header has the
+	// kind at byte 8 and the element count at byte 10.
 	var follow func(number int)
 	follow = func(number int) {
 		page := number * c.page
@@ -294,7 +294,8 @@ func replaceIn(t *testing.T, path, old, text string) {
 	must(t, errors.Join(err, f.Close()))
 }
 
-// If an open log loses its last entry, writes must fail. A write would copy the damaged page into one that passes every check.
+// If an open log loses its last entry, writes must fail. A write would copy the damaged page into a new page, which would pass
+// every check.
 func TestWritesFailAfterLastEntryIsLost(t *testing.T) {
 	t.Parallel()
 	db, err := Open(sampleLog(t, 4), unsynced(0))

@@ -79,7 +79,8 @@ func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 		raft.StableStore
 	}
 
-	// add appends entries, and sets the stored term to the last entry's index, so that the next call can detect a stale term.
+	// The function "add" appends entries. It also sets the stored term to the last entry's index, so that the next call can
+	// detect a stale term.
 	add := func(db store, from, to uint64) error {
 		if term, _ := db.GetUint64([]byte("CurrentTerm")); term != from-1 {
 			return fmt.Errorf("the term is %d: expected %d", term, from-1)

@@ -25,7 +25,7 @@ type pageChecker struct {
 	size uint64 // size of a page in bytes
 	seen []bool // seen[n] is true once the check has reached page n
 
-	// path holds a buffer for each level of the tree, from the root down to the current page. The buffers are reused.
+	// The field "path" holds a buffer for each level of the tree, from the root down to the current page. The buffers are reused.
 	path  [][]byte
 	depth int // the current level; the root is 1
 }
@@ -83,7 +83,7 @@ func checkPages(path string) (hasFreelist bool, err error) {
 	return true, p.freelist(meta.freelist)
 }
 
-// freelist checks that each page is either in use or free. It must run after p.tree has marked all pages in use.
+// The method freelist checks that each page is either in use or free. It must run after p.tree has marked all pages in use.
 //
 // A free page often holds an older version of a live page, and so passes every other check. One flipped bit can make a page
 // reference point to such a page, which would undo the last writes or hide a part of the tree.
@@ -151,7 +151,8 @@ func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	}, nil
 }
 
-// tree checks a page and all pages below it. Every key must be in the range [from, to). If "to" is nil, there is no upper bound.
+// The method tree checks a page and all pages below it. Every key must be in the range [from, to). If "to" is nil, there is no
+// upper bound.
 func (p *pageChecker) tree(number uint64, from, to []byte) error {
 	p.depth++
 	defer func() { p.depth-- }()
@@ -172,7 +173,7 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 	return err
 }
 
-// read reads a page with its overflow pages, and marks them as seen. It reads into b, and grows b if necessary.
+// The method read returns a page with its overflow pages, and marks them as seen. It reads into b, and grows b if necessary.
 func (p *pageChecker) read(number uint64, b []byte) ([]byte, error) {
 	end := uint64(len(p.seen))
 	if number < metaPages || number >= end {
@@ -207,7 +208,7 @@ var errElements = errors.New("a page of the Raft log's file has invalid key or v
 
 const elementSize = 16
 
-// page checks the page in b and the pages that it refers to. The keys must be in the range [from, to), as for p.tree.
+// The method page checks the page in b and the pages that it refers to. The keys must be in the range [from, to), as for p.tree.
 func (p *pageChecker) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements
@@ -263,7 +264,7 @@ func (p *pageChecker) page(b, from, to []byte) error {
 	return p.children(b, count, to)
 }
 
-// element locates one key and its value in a page.
+// An element holds the location of one key and its value in a page.
 type element struct {
 	keyOffset          uint64 // the key's offset from the start of the page
 	keySize, valueSize uint64 // a branch page has no values
@@ -283,7 +284,7 @@ func readElement(b []byte, i int, kind uint16) element {
 	return element{isBucket: field(0) != 0, keyOffset: uint64(start) + field(1), keySize: field(2), valueSize: field(3)}
 }
 
-// children checks the pages that the branch page b refers to. Each element's key is the lower bound of its child page.
+// The method children checks the pages that the branch page b refers to. Each element's key is the lower bound of its child page.
 func (p *pageChecker) children(b []byte, count int, to []byte) error {
 	key := func(i int) []byte {
 		if i == count {
@@ -302,8 +303,8 @@ func (p *pageChecker) children(b []byte, count int, to []byte) error {
 	return nil
 }
 
-// bucket checks a nested bucket. Its value b begins with the number of its root page and a sequence counter, 8 bytes
-// each. If the page number is 0, the bucket is inline: its root page follows in the value itself.
+// The method bucket checks a nested bucket. The bucket's value b begins with the number of its root page and a sequence counter,
+// 8 bytes each. If the page number is 0, the bucket is inline: its root page follows in the value itself.
 func (p *pageChecker) bucket(b []byte) error {
 	if len(b) < 16 {
 		return errElements

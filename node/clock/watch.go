@@ -50,9 +50,9 @@ type Monitor struct {
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// AutoConfirm is called by CheckClock when a warning begins. If AutoConfirm returns true, the Monitor drops the warning and trusts
-	// the clock, as after ConfirmClock. It always returns true on a development node, and false on a production node. AutoConfirm
-	// must be set before CheckClock is called.
+	// AutoConfirm is called by CheckClock when a warning begins. If AutoConfirm returns true, the Monitor drops the warning and
+	// trusts the clock, as after ConfirmClock. AutoConfirm always returns true on a development node, and false on a production
+	// node. It must be set before CheckClock is called.
 	AutoConfirm func(warning string) bool
 
 	// Event receives a message for the operator when a warning begins or ends, except for a warning that AutoConfirm drops. Event
@@ -136,7 +136,7 @@ func (w *Monitor) CheckClock(isLeader bool) error {
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter, Cause: cause.ClockSuspect}
 }
 
-// update checks the clock and stores the result. It also returns the result of the previous check.
+// The method update checks the clock and stores the result. It also returns the result of the previous check.
 func (w *Monitor) update(leads bool) (now time.Time, warning warningKind, why string, previous warningKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -206,7 +206,7 @@ func (w *Monitor) evaluate(now time.Time, offset time.Duration, leads bool) (war
 	return noWarning, ""
 }
 
-// message formats a warning: what is wrong with the clock, and what the operator can do.
+// The method message returns the text of a warning: what is wrong with the clock, and what the operator can do.
 func (w *Monitor) message(format string, args ...any) string {
 	return fmt.Sprintf("the clock of node %s ", w.node) + fmt.Sprintf(format, args...) +
 		"; the node writes nothing until the clock is set right or, if it is right, until an operator types there: " +

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// machine is a fake Clocks that only the test advances, together with the Monitor under test.
+// A machine holds the Monitor under test, and implements Clocks with fake clocks that only the test advances.
 type machine struct {
 	t              *testing.T
 	dir, boot      string
@@ -35,7 +35,7 @@ func (m *machine) start() {
 	m.watch = watch
 }
 
-// do simulates an event, such as "restart" or "step 6s".
+// The method do simulates an event, such as "restart" or "step 6s".
 func (m *machine) do(event string) {
 	verb, argument, _ := strings.Cut(event, " ")
 	d, err := time.ParseDuration(cmp.Or(argument, "0s"))

@@ -47,7 +47,7 @@ func (r renaming) approvalBy(key jws.Signer, at time.Time) registry.Signed {
 
 func (r renaming) approval() registry.Signed { return r.approvalBy(accreditation(), time.Now()) }
 
-// renamed reports whether n has applied the update. It fails the test if the provider's status is pending.
+// The method renamed reports whether n has applied the update. It fails the test if the provider's status is pending.
 func (r renaming) renamed(t *testing.T, n *node) bool {
 	t.Helper()
 	v := rogue.Must(n.st.Record(r.id))

@@ -200,8 +200,8 @@ func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	}
 }
 
-// compare puts the node on hold if any of the files is ahead of the node's data. The argument "why" is the error that is reported
-// during the hold.
+// The method compare puts the node on hold if any of the files is ahead of the node's data. The argument "why" is the error that
+// is reported during the hold.
 func (c *Cluster) compare(timeline lastbackup.Timeline, files []backups.FileWithRaftIndex, why error) {
 	b := &c.backupCheck
 	b.mu.Lock()

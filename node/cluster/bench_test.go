@@ -42,7 +42,7 @@ func BenchmarkSubmit(b *testing.B) {
 	}
 }
 
-// sign fills ops with signed create operations, in parallel.
+// The function sign fills ops with signed create operations, in parallel.
 func sign(ops []*registry.Operation) {
 	inParallel(8, len(ops), func(i int) { _, ops[i] = newPassport() })
 }
@@ -119,8 +119,8 @@ func BenchmarkApply(b *testing.B) {
 	done()
 }
 
-// measure resets the benchmark timer. The returned function stops it, and reports the throughput and the CPU time per operation.
-// CPU time is unaffected by other load on the machine.
+// The function measure resets the benchmark timer. The returned function stops the timer, and reports the throughput and the CPU
+// time per operation. CPU time is unaffected by other load on the machine.
 func measure(b *testing.B) func() {
 	before := processorTime(b)
 	b.ResetTimer()

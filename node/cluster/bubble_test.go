@@ -57,7 +57,7 @@ func withAndWithoutGuard(t *testing.T, test func(t *testing.T, guardOff bool)) {
 // A gate blocks goroutines while it is shut. A mutex is not used, because waiting for one would stop virtual time.
 type gate struct{ opened atomic.Pointer[chan struct{}] }
 
-// shut makes g.pass block until the returned function is called or the test ends.
+// The method shut makes g.pass block until the returned function is called or the test ends.
 func (g *gate) shut(t testing.TB) (open func()) {
 	opened := make(chan struct{})
 	g.opened.Store(&opened)
@@ -66,7 +66,7 @@ func (g *gate) shut(t testing.TB) (open func()) {
 	return open
 }
 
-// pass blocks while the gate is shut.
+// The method pass blocks while the gate is shut.
 func (g *gate) pass() {
 	if opened := g.opened.Load(); opened != nil {
 		<-*opened

@@ -152,8 +152,8 @@ func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 		useClock := func(c *Config) { c.Clock = &machine }
 		n := start(t, t.TempDir(), useClock)
 
-		// restart stops the node, steps its wall clock, and starts it again. "ahead" is the size of the step, and "later" is the
-		// downtime.
+		// The function "restart" stops the node, steps its wall clock, and starts the node again. "ahead" is the size of the
+		// step, and "later" is the downtime.
 		restart := func(reboot bool, later, ahead time.Duration) {
 			t.Helper()
 			if err := n.close(); err != nil {

@@ -120,14 +120,15 @@ func (c *Cluster) SubmitClusterVersion(ctx context.Context, clusterVersion uint3
 	return c.writes.submit(ctx, c.writes.clusterVersionSubmission(clusterVersion))
 }
 
-// AwaitAcknowledgedWrites is the barrier for a linearizable read. It returns nil once the state includes everything that any node acknowledged
-// before the call. It works on every node: a follower queries the leader. If ReadIndex fails, the error's kind is Unavailable.
+// AwaitAcknowledgedWrites is the barrier for a linearizable read. It returns nil once the state includes everything that any node
+// acknowledged before the call. It works on every node: a follower queries the leader. If the wait fails, the error's kind is
+// Unavailable.
 func (c *Cluster) AwaitAcknowledgedWrites(ctx context.Context) error {
 	return c.withNetworkCause(c.reads.ReadIndex(ctx))
 }
 
-// AwaitAppliedIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. If WaitIndex
-// fails, the error's kind is Unavailable.
+// AwaitAppliedIndex waits until the entry at index is applied to the state. It lets a client read its own write on any node. If
+// the wait fails, the error's kind is Unavailable.
 func (c *Cluster) AwaitAppliedIndex(ctx context.Context, index uint64) error {
 	return c.withNetworkCause(c.reads.WaitIndex(ctx, index))
 }
@@ -168,8 +169,8 @@ func (c *Cluster) TransferLeadership(ctx context.Context, voterName string) erro
 }
 
 // IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains
-// known, so that it can learn of its removal. However, its Raft messages are rejected, and so are all its calls except "hello". A
-// node that was dropped during a recovery is treated the same way, so that both sides can detect a split brain.
+// known, so that it can learn of its removal. However, this node rejects the removed founder's Raft messages, and all its calls
+// except "hello". A node that was dropped during a recovery is treated the same way, so that both sides can detect a split brain.
 func (c *Cluster) IsKnownNode(name string) bool {
 	return c.others.IsKnown(name) || c.others.FindRecoveryThatDroppedNode(name) != nil
 }

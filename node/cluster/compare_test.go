@@ -83,7 +83,7 @@ func TestDivergedLeaderExits(t *testing.T) {
 		all := f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { // retry, because a comparison may time out
-			if n := f.leader(); n.cfg.Name == s.name { // avoid makeLeader, because the node may be exiting already
+			if n := f.leader(); n.cfg.Name == s.name { // do not call makeLeader, because the node may be exiting already
 				n.comparer.CompareStatesOnce(t.Context())
 			} else {
 				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
@@ -136,7 +136,7 @@ func (n *node) corruptEntry(t *testing.T, index uint64) {
 		t.Fatal(err)
 	}
 
-	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // its MessagePack encoding
+	checksum := append([]byte("Extensions\xa4"), entry.Extensions...) // the field as MessagePack encodes it
 	err := n.data.Log.RunExclusively(func() error {
 		text, err := os.ReadFile(n.data.Log.Path())
 		if err != nil {
@@ -279,8 +279,8 @@ func TestFollowerWithCorruptStateFileExits(t *testing.T) {
 func TestSoleVoterWithCorruptStateFileKeepsRunning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), noAutoFlush)
-		// Normally the next seal is due in a minute, but a write right after a seal makes it due in one second. Wait for a seal
-		// here, so that the write in readDamage makes another seal due soon after the damage.
+		// Seals are normally a minute apart, but after a write the next seal is due one second after the previous one. Wait for a
+		// seal here, so that the write in readDamage makes another seal due soon after the damage.
 		_, earlier := newPassport()
 		n.mustSubmit(t, earlier)
 		testkit.Eventually(t, "all is sealed", func() bool {

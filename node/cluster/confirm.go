@@ -108,8 +108,8 @@ type termQueries struct {
 	serving sync.WaitGroup
 }
 
-// add registers a caller for the next query to a voter. The voter's term is sent on the reply channel, which must have buffer
-// space for one value.
+// The method add registers a caller for the next query to a voter. The voter's term is sent on the reply channel, which must have
+// buffer space for one value.
 func (q *termQueries) add(name string, reply chan<- uint64, query func(name string) uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -129,7 +129,7 @@ func (q *termQueries) add(name string, reply chan<- uint64, query func(name stri
 	}
 }
 
-// serve queries one voter repeatedly, until no caller is waiting.
+// The method serve sends queries to one voter, until no caller is waiting.
 func (q *termQueries) serve(name string, query func(name string) uint64) {
 	for {
 		callers := q.take(name)
@@ -144,8 +144,8 @@ func (q *termQueries) serve(name string, query func(name string) uint64) {
 	}
 }
 
-// take removes and returns the callers that wait for a voter. If there are none, it deletes the voter's key, so that the next
-// call to q.add starts a new q.serve goroutine.
+// The method take removes and returns the callers that wait for a voter. If there are none, it deletes the voter's key, so that
+// the next call to q.add starts a new q.serve goroutine.
 func (q *termQueries) take(name string) []chan<- uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -159,7 +159,8 @@ func (q *termQueries) take(name string) []chan<- uint64 {
 	return callers
 }
 
-// close waits for the queries in flight. Afterwards, q.add replies at once with the term 0, without querying the voter.
+// The method close waits for the queries in flight. Afterwards, q.add replies at once with the term 0, without querying the
+// voter.
 func (q *termQueries) close() {
 	q.mu.Lock()
 	q.closed = true

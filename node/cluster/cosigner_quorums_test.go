@@ -31,7 +31,7 @@ func newTwoQuorums(t *testing.T) *witnessGroup {
 	return ws
 }
 
-// delay makes a witness take this long for each request.
+// The method delay makes a witness take the time d for each request.
 func (ws *witnessGroup) delay(witness int, d time.Duration) {
 	ws.servers[witness].SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if timeutil.Sleep(r.Context(), d) {

@@ -244,8 +244,8 @@ func TestNewLeaderQueriesWitnessesBeforeSigning(t *testing.T) {
 			t.Errorf("got the warnings %q after the witness is back, want none", got)
 		}
 
-		// Simulate the loss of all files, including the one with which the signer guards against forks. The log starts again
-		// under the old origin, and grows past the old size.
+		// Simulate the loss of all files, including the file that the signer uses to prevent forks. The log starts again under
+		// the old origin, and grows past the old size.
 		again := &witnessGroup{keyModule: keyModule{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
 		n = start(t, t.TempDir(), again.configure)
 		testkit.Eventually(t, "the operator is told of the loss",

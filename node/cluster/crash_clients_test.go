@@ -88,7 +88,7 @@ func (s *subject) noteAccepted(name registry.OpID) {
 	}
 }
 
-// note records the outcome of a read or a write.
+// The method note records the outcome of a read or a write.
 func (s *subject) note(e history.RequestEvent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,7 +104,7 @@ func (s *subject) note(e history.RequestEvent) {
 	}
 }
 
-// full reports whether the history is so long that clients should move to another passport.
+// The method full reports whether the history is so long that clients should move to another passport.
 func (s *subject) full() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -142,7 +142,7 @@ func (b *passportPool) close() []*subject {
 	return all
 }
 
-// clients starts the clients. They run until the stop channel is closed.
+// The method clients starts the simulation's clients. They run until the stop channel is closed.
 func (sim *simulation) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for id := range clientCount {
@@ -215,7 +215,7 @@ func (sim *simulation) submit(ctx context.Context, target *node, s *subject, op 
 	s.note(e)
 }
 
-// read does a linearizable or a bounded read on target, and records the outcome.
+// The method read does a linearizable or a bounded read on target, and records the outcome.
 func (sim *simulation) read(ctx context.Context, target *node, s *subject, rng *rand.Rand, e history.RequestEvent) {
 	s.mu.Lock()
 	id, indexes := s.trace.ID, s.indexes

@@ -51,7 +51,7 @@ type simulation struct {
 	detected []history.Violation
 }
 
-// counts holds the statistics of one or more simulations.
+// The type counts holds the statistics of one or more simulations.
 type counts struct {
 	crashes, installs, cuts, wipes, removals, transfers, gaveUp, rounds atomic.Uint64
 	acked, unknown, refused, reads, subjects, undecided                 atomic.Uint64
@@ -64,7 +64,7 @@ func (c *counts) String() string {
 		c.acked.Load(), c.unknown.Load(), c.refused.Load(), c.reads.Load(), c.subjects.Load(), c.undecided.Load())
 }
 
-// bug is a seeded bug: a safety check that is disabled on all nodes of a simulation.
+// A bug is a deliberate defect: a safety check that is disabled on all nodes of a simulation.
 type bug struct {
 	change   func(*Config) // if not nil, changes the configuration to disable the check
 	unsynced bool          // if set, a power failure loses the last appends to the Raft log
@@ -136,8 +136,8 @@ func (sim *simulation) violations() []history.Violation {
 	return slices.Clone(sim.detected)
 }
 
-// run injects faults in rounds. After each round the faults stop, and the cluster must recover completely. The simulation ends at
-// the first violation.
+// The method run injects faults in rounds. After each round the faults stop, and the cluster must recover completely. The
+// simulation ends at the first violation.
 func (sim *simulation) run(rounds int) {
 	sim.bootstrap()
 	for round := range rounds {
@@ -165,8 +165,8 @@ func (sim *simulation) run(rounds int) {
 	}
 }
 
-// within retries the callback until it returns nil, and reports whether it succeeded. If the retries take longer than d, the
-// method records a NoRecovery violation.
+// The method within retries the callback until the callback returns nil, and reports whether it succeeded. If the retries take
+// longer than d, the method records a NoRecovery violation.
 func (sim *simulation) within(d time.Duration, what string, do func() error) bool {
 	deadline := time.Now().Add(d)
 	for {

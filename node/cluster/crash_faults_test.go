@@ -58,8 +58,8 @@ func (sim *simulation) injectFaults(d time.Duration) {
 	sim.net.clearFaults()
 }
 
-// pause waits for a random time of up to the given number of milliseconds. Meanwhile it restarts the servers whose downtime is
-// over. If hintCrash names a server during the wait, that server is crashed with a probability of 2/3.
+// The method pause waits for a random time of up to the given number of milliseconds. Meanwhile it restarts the servers whose
+// downtime is over. If hintCrash names a server during the wait, that server is crashed with a probability of 2/3.
 func (sim *simulation) pause(milliseconds int) {
 	after := time.After(time.Duration(sim.rng.IntN(1000*milliseconds)) * time.Microsecond)
 	for {
@@ -135,7 +135,7 @@ func (sim *simulation) others(srv *server) (others []*server) {
 	return others
 }
 
-// crash cuts a server's power. A random share of its unsynced data survives.
+// The method crash cuts a server's power. A random share of the server's unsynced data survives.
 func (sim *simulation) crash(srv *server) {
 	unsynced := vfs.CrashCloneCfg{UnsyncedDataPercent: sim.rng.IntN(101), RNG: rand.New(rand.NewPCG(sim.rng.Uint64(), 0))}
 	if !srv.crash(unsynced) {
@@ -245,7 +245,7 @@ func (sim *simulation) forceSnapshotInstall() {
 	sim.pause(300)
 }
 
-// transfer hands leadership to a voter.
+// The method transfer hands leadership to a voter.
 func (sim *simulation) transfer() {
 	n, to := sim.anyLeader(), sim.voter()
 	if n == nil {
@@ -323,7 +323,7 @@ func (sim *simulation) replaceDisk() {
 	sim.net.reconnect(others[1].name, "*")
 }
 
-// wipe crashes a server and erases its disks.
+// The method wipe crashes a server and erases its disks.
 func (sim *simulation) wipe(srv *server) {
 	sim.crash(srv)
 	srv.wipe()

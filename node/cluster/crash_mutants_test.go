@@ -23,7 +23,7 @@ func TestCrashClusterFindsSeededBugs(t *testing.T) {
 			t.Parallel()
 			var total counts
 
-			// A bug shows only under certain faults, so try seeds until one finds it.
+			// A bug shows only under certain faults, so try seeds until a simulation reports a violation.
 			for seed := uint64(1); seed <= 500; seed++ {
 				if wrong, _ := runSimulation(t, seed, tt.bug, &total); len(wrong) > 0 {
 					first, _, _ := strings.Cut(wrong[0].Detail, "\n")

@@ -12,10 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// dispatch routes an RPC from another node to the RPC's handler. The argument "from" is the caller's name, which the network has
-// authenticated.
+// The method dispatch routes an RPC from another node to the RPC's handler. The argument "from" is the caller's name, which the
+// network has authenticated.
 //
-// A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the request
+// A handler's error is encoded in the reply. The method itself fails only for an unknown RPC, or if it cannot decode the request
 // or encode the reply.
 func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	// Most methods are only for members. The error's kind is Unavailable and not Forbidden, because a removed node may have

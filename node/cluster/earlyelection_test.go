@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// failover is a cluster that is about to lose its leader. The seed determines the network latency, which node leads, and when
-// that leader fails. Raft's own timers differ from run to run.
+// A failover is a test cluster that is about to lose its leader. The seed determines the network latency, which node leads, and
+// when that leader fails. Raft's own timers differ from run to run.
 type failover struct {
 	*fleet
 	random  *rand.Rand

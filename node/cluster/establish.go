@@ -19,8 +19,8 @@ import (
 // establishRetryInterval is how often a leader that may not propose tries again to establish its leadership.
 const establishRetryInterval = 200 * time.Millisecond
 
-// run calls l.establish whenever Raft makes this node the leader, and retries until l.establish succeeds. It returns when the
-// node closes.
+// The method run calls l.establish whenever Raft makes this node the leader, and retries until l.establish succeeds. It returns
+// when the node closes.
 func (l *leadership) run() {
 	ticker := time.Tick(establishRetryInterval)
 

@@ -16,7 +16,7 @@ type fleetLog struct {
 	text strings.Builder
 }
 
-// Write appends line with a timestamp. line must end in a newline.
+// Write appends the given line, which must end in a newline, with a timestamp.
 func (l *fleetLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,10 +41,10 @@ func (l *fleetLog) hasLine(fields ...string) bool {
 	return false
 }
 
-// note logs an action of the test.
+// The method note logs an action of the test.
 func (l *fleetLog) note(format string, args ...any) { fmt.Fprintf(l, format+"\n", args...) }
 
-// of returns a logger for the named node.
+// The method "of" returns a logger for the named node.
 func (l *fleetLog) of(name string) *slog.Logger {
 	short := func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.TimeKey {

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// server simulates one machine: its disks, and the node that currently runs on them. After the state has been replaced, the
+// A server simulates one machine: its disks, and the node that currently runs on them. After the state has been replaced, the
 // server opens a new node, as package node does in production.
 type server struct {
 	f       *fleet
@@ -36,7 +36,7 @@ type server struct {
 	waiting string // the last reason for waiting that the node reported during startup
 }
 
-// start runs a node in the background until s.halt or s.crash is called. It does nothing if a node is already running.
+// The method start runs a node in the background until s.halt or s.crash is called. It does nothing if a node is already running.
 func (s *server) start() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -97,7 +97,7 @@ func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
 	return n.Err()
 }
 
-// set records the running node, or the error with which the last node exited.
+// The method set records the running node, or the error with which the last node exited.
 func (s *server) set(n *node, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -184,11 +184,11 @@ func (s *server) err() error {
 	return s.last
 }
 
-// halt stops the node cleanly, and waits until it has exited.
+// The method halt stops the node cleanly, and waits until the node has exited.
 func (s *server) halt() { s.end(errors.New("is stopped")) }
 
-// crash ends the node as a power failure would, and reports whether the server was up. If the state is in memory (vfs.MemFS), all
-// synced data survives, and so does a part of the unsynced data. A state on a real disk loses nothing.
+// The method crash ends the node as a power failure would, and reports whether the server was up. If the state is in memory
+// (vfs.MemFS), all synced data survives, and so does a part of the unsynced data. A state on a real disk loses nothing.
 func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
 	before := s.fs
 	up := s.end(powerFailure{unsynced})
@@ -198,7 +198,7 @@ func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
 	return up
 }
 
-// end stops the node with the given cause and waits for it. It reports whether the server was up.
+// The method end stops the node with the given cause, and waits until the node has exited. It reports whether the server was up.
 func (s *server) end(cause error) (up bool) {
 	s.mu.Lock()
 	stop, stopped, up := s.stop, s.stopped, s.up

@@ -119,7 +119,7 @@ func (f *fleet) server(name string) *server {
 	return f.servers[i]
 }
 
-// leader waits for a node that leads and may propose, and returns it. It ignores the named nodes.
+// The method leader waits for a node that leads and may propose, and returns that node. It ignores the named nodes.
 func (f *fleet) leader(except ...string) *node {
 	f.t.Helper()
 	var leader *node
@@ -194,8 +194,8 @@ func (f *fleet) prepare() {
 	})
 }
 
-// write submits op through the named node until it is accepted. It retries while the registry is unavailable. Any other error
-// fails the test.
+// The method write submits op through the named node until op is accepted. It retries while the registry is unavailable. Any
+// other error fails the test.
 func (f *fleet) write(name string, op *registry.Operation) {
 	f.t.Helper()
 	var last error

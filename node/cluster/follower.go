@@ -23,7 +23,8 @@ import (
 // tickInterval is how often the follower loop runs. Other short polls use it too.
 const tickInterval = 25 * time.Millisecond
 
-// follower is the loop that keeps this node in sync with the cluster. It runs on every node, the leader included.
+// The type follower runs the loop that keeps this node in sync with the cluster. The loop runs on every node, the leader
+// included.
 //
 // Bounded reads rely on freshness, which is an upper bound on this node's staleness. The loop's main job is to renew that bound
 // every report.Interval. A follower does so by reporting to its leader, which replies with the commit index (report.go). A leader
@@ -62,13 +63,14 @@ type follower struct {
 	renewedWith string              // the leader at the last renewal
 }
 
-// run ticks until the node closes.
+// The method run calls f.tick periodically, until the node closes.
 func (f *follower) run() {
 	defer f.renewals.Wait()
 	f.life.RepeatUntilClosing(tickInterval, f.tick)
 }
 
-// tick is one round of the loop. It must not wait for other nodes, or countPause would mistake that wait for a process pause.
+// The method tick runs one round of the loop. It must not wait for other nodes, or countPause would mistake that wait for a
+// process pause.
 func (f *follower) tick() {
 	now := f.clocks.ReadBothClocks()
 	f.countPause(now)
@@ -157,8 +159,8 @@ type knownLeader struct {
 	term uint64
 }
 
-// changed stores the current leader and term in k, and reports whether they differ from the previous ones. The first leader that
-// k sees does not count as a change. A call with an empty name is ignored.
+// The method changed stores the current leader and term in k, and reports whether they differ from the previous ones. The first
+// leader that k sees does not count as a change. A call with an empty name is ignored.
 func (k *knownLeader) changed(name string, term uint64) bool {
 	current := knownLeader{name: name, term: term}
 	if name == "" || current == *k {

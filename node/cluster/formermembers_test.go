@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// recover runs quorum-loss recovery on a stopped node, which makes it the only member, and starts the node.
+// The method recover runs quorum-loss recovery on a stopped node, and starts the node. The recovery makes that node the only
+// member.
 func (s *server) recover() {
 	s.f.t.Helper()
 	stateDir, err := s.stateDir(s.dir, s.fs)
@@ -198,7 +199,7 @@ func TestRecoveredNodeIgnoresFormerMembers(t *testing.T) {
 			t.Fatalf("n1 (exit error %v) does not lead, or lacks the write that it acknowledged", n1.err())
 		}
 
-		// With empty disks, the former members can be joined again.
+		// Once their disks are wiped, the former members can rejoin.
 		for _, name := range []string{"n2", "n3"} {
 			s := f.server(name)
 			s.halt()
@@ -324,7 +325,7 @@ func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 	})
 }
 
-// fakeProbeLinks is a fake peerrpc.Links that replies to every probe with its hello field.
+// fakeProbeLinks is a fake peerrpc.Links that replies to every probe with the value of its "hello" field.
 type fakeProbeLinks struct {
 	peerrpc.Links
 	hello startup.HelloReply

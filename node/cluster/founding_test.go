@@ -25,8 +25,9 @@ func waitsBeforeFounding(wait bool) func(string, *Config) {
 }
 
 // n1 bootstraps a registry alone, and other nodes join. Then n1's disk is replaced. Although n1's settings list no other node, n1
-// must not bootstrap a second registry. If it did, it would serve reads, acknowledge writes and vote there. With guardOff, n1
-// does not wait for a hello from the existing cluster, and the test expects n1 to bootstrap the second registry.
+// must not bootstrap a second registry. If it did, it would serve reads, acknowledge writes and vote in that second registry.
+// With guardOff, n1 does not wait for a hello from the existing cluster, and the test expects n1 to bootstrap the second
+// registry.
 func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 1, waitsBeforeFounding(!guardOff))

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// freshness tracks how stale this node's state may be, and so decides whether the node may serve bounded reads. The follower loop
-// (follower.go) updates it. It is safe for concurrent use.
+// The type freshness tracks how stale this node's state may be, and so decides whether the node may serve bounded reads. The
+// follower loop (follower.go) keeps it up to date. It is safe for concurrent use.
 type freshness struct {
 	life   *lifecycle.Lifetime
 	clocks *health.Clocks
@@ -31,7 +31,7 @@ type freshness struct {
 	// the older of the two. A busy node may never catch up with "latest", so it needs this older point too.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
-	// behind is true when target is not nil. It may be read without holding mu.
+	// The flag "behind" is true when "target" is not nil. The flag may be read without holding mu.
 	behind atomic.Bool
 }
 
@@ -74,7 +74,7 @@ func (f *freshness) checkBounded() error {
 	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: peerrpc.DefaultRetryDelay}
 }
 
-// advance records that everything acknowledged before t is applied. It never moves asOf back.
+// The method advance records that everything acknowledged before t is applied. It never moves asOf back.
 func (f *freshness) advance(t health.ClockReading) {
 	for {
 		old := f.asOf.Load()

@@ -33,8 +33,8 @@ func (f *fleet) mustMakeNoProgress(name string) {
 	}
 }
 
-// progress watches a cluster that should be stuck with the named node as its leader. If the cluster makes progress within
-// stuckFor, the result describes what happened. Otherwise the result is "".
+// The method progress watches a cluster that should be stuck with the named node as its leader. If the cluster makes progress
+// within stuckFor, the result describes what happened. Otherwise the result is "".
 func (f *fleet) progress(name string) (why string) {
 	leader := f.server(name).node()
 	term := leader.raft.CurrentTerm()
@@ -53,7 +53,7 @@ func (f *fleet) progress(name string) (why string) {
 	return ""
 }
 
-// A leader whose disk hangs still sends heartbeats, so no other node is elected. It must exit.
+// A leader whose disk hangs still sends heartbeats, so no other node is elected. That leader must exit.
 func TestLeaderWithHungDiskExits(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -231,7 +231,8 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 		// Transfer leadership to n1. With the guard on, n1 gives up leadership again because its clock is wrong.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
-				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true}) // n1 requires this poll
+				// An unhealthy node accepts a transfer only if the leader has just requested its report.
+				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true})
 				_ = leader.handover.TransferTo("n1")
 			}
 			time.Sleep(time.Second)

@@ -112,8 +112,8 @@ func TestDeposedLeaderServesNoLinearizableRead(t *testing.T) {
 	})
 }
 
-// A paused leader finds responses to old heartbeats in its buffers when it resumes. They must not be accepted as confirmation
-// that it still leads.
+// When a paused leader resumes, it finds responses to old heartbeats in its buffers. The leader must not accept those responses
+// as confirmation that it still leads.
 func TestOldHeartbeatRepliesDoNotConfirmLeadership(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, n1, p := startDeposedLeader(t, applyIf(guardOff, confirmedByRaft), func(f *fleet, n1 *node) {

@@ -70,8 +70,8 @@ func TestLeadershipTransferToLaggingNodeIsRejected(t *testing.T) {
 	})
 }
 
-// A transfer to a node that has just restarted succeeds, although Raft's backoff can delay replication to that node by up to 10
-// s.
+// A transfer to a node that has just restarted succeeds, although Raft's backoff can delay replication to that node by up to ten
+// seconds.
 func TestLeadershipTransferToRestartedNodeSucceeds(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

@@ -55,8 +55,8 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 	})
 }
 
-// If only an unhealthy node has the newest entries, that node must still win the election. It can then replicate the entries
-// before it hands over leadership.
+// If only an unhealthy node has the newest entries, that node must win the election despite its health. It can then replicate the
+// entries before it hands over leadership.
 func TestUnhealthyNodeWithLongestLogIsElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 3, 1, false, nil)

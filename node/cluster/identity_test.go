@@ -173,7 +173,7 @@ func TestTwoRolledBackNodesElectNoLeader(t *testing.T) {
 	})
 }
 
-// mustKnowProgressOf waits until the node in the first argument has recorded the other node's current high-water mark.
+// mustKnowProgressOf waits until the first named node has recorded the second node's current high-water mark.
 func (f *fleet) mustKnowProgressOf(name, other string) {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" knows how far "+other+" is", func() bool {

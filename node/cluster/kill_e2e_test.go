@@ -39,9 +39,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child runs a node that writes until it is killed. As often as it can, the node flushes, truncates the Raft log, erases records
-// and runs erasure scrubs. A kill may therefore interrupt any of these steps. The process prints "have ID HEAD INDEX" for each
-// acknowledged write, and "gone ID - INDEX" for each acknowledged erasure.
+// The function child runs a node that writes until it is killed. As often as it can, the node flushes, truncates the Raft log,
+// erases records and runs erasure scrubs. A kill may therefore interrupt any of these steps. The process prints "have ID HEAD
+// INDEX" for each acknowledged write, and "gone ID - INDEX" for each acknowledged erasure.
 func child(dir string) error {
 	n, err := open(context.Background(), dir, func(c *Config) {
 		onRealDisk(c)

@@ -22,8 +22,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// leadership decides whether this node may propose. Being Raft's leader is not enough: the node must also have a correct clock,
-// and have applied an entry of its own term (establish.go). It is safe for concurrent use.
+// The type leadership decides whether this node may propose. Being Raft's leader is not enough: the node must also have a correct
+// clock, and have applied an entry of its own term (establish.go). The type is safe for concurrent use.
 type leadership struct {
 	cfg           *Config
 	life          *lifecycle.Lifetime
@@ -132,7 +132,7 @@ func (l *leadership) watchClock() {
 		if !isLeader {
 			l.clockFault.Set(nil) // the next term starts with a new comparison
 		}
-		// Call Warning on a follower too, because it logs each new warning.
+		// Call CheckWallClock on a follower too, because that method logs each new warning.
 		warning := l.clocks.CheckWallClock(isLeader)
 		if l.Leading() == nil {
 			return

@@ -46,7 +46,7 @@ type logDisk struct {
 	ending  atomic.Int64           // number of appends that are blocked at d.hangs
 	full    atomic.Bool            // makes appends fail with ENOSPC
 	deleted atomic.Pointer[func()] // called after entries were deleted; may be nil
-	sparse  atomic.Bool            // makes the next FreeBytes call report 1 GiB
+	sparse  atomic.Bool            // makes the next ReclaimableBytes call report 1 GiB
 }
 
 // attach configures a node to keep its Raft log on d.
@@ -139,7 +139,7 @@ func bounds(t *testing.T, s raft.LogStore) (first, last uint64) {
 	return first, last
 }
 
-// store appends entries with the indexes from..to (inclusive) and the given term to s.
+// The function store appends entries with the indexes from..to (inclusive) and the given term to s.
 func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 	t.Helper()
 	var logs []*raft.Log

@@ -243,7 +243,7 @@ func TestAutoRemovalKeepsAtLeastThreeVoters(t *testing.T) {
 			t.Errorf("voters: got %v, want the dead %s removed", leader.voters(), first)
 		}
 
-		// The second stays a member, because only two voters would remain.
+		// The second dead voter stays a member, because its removal would leave only two voters.
 		second := f.followers(leader)[0]
 		f.server(second).crash(vfs.CrashCloneCfg{})
 		dead := time.Now()

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// pipe is one direction of a connection. The network's lock guards it.
+// A pipe is one direction of a connection. The network's lock guards the pipe.
 type pipe struct {
 	net      *memNet
 	from, to string
@@ -31,7 +31,8 @@ func (n *memNet) newPipe(from, to string, answers bool) *pipe {
 	return p
 }
 
-// wait blocks until the pipe changes, or until the earliest of the non-zero times. The caller holds the network's lock.
+// The method wait blocks until the pipe changes, or until the earliest of the non-zero times. The caller holds the network's
+// lock.
 func (p *pipe) wait(times ...time.Time) {
 	times = slices.DeleteFunc(times, time.Time.IsZero)
 	if len(times) > 0 {
@@ -46,7 +47,7 @@ func (p *pipe) wait(times ...time.Time) {
 	p.changed.Wait()
 }
 
-// reset breaks the pipe. The caller holds the lock.
+// The method reset breaks the pipe. The caller holds the network's lock.
 func (p *pipe) reset() {
 	p.broken = true
 	delete(p.net.pipes, p)

@@ -96,7 +96,7 @@ type memTransport struct {
 	links *memLinks
 }
 
-// hook runs before each RPC except AppendEntries. It sleeps for a random time, so that votes can arrive in any order.
+// The method hook runs before each RPC except AppendEntries. It sleeps for a random time, so that votes can arrive in any order.
 func (t *memTransport) hook(id raft.ServerID, rpc string) error {
 	time.Sleep(rand.N(time.Millisecond))
 	if t.links.net.onRPC == nil {

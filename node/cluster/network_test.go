@@ -57,11 +57,11 @@ type memNet struct {
 	// with mu held.
 	hidesRefusal func(from string) bool
 
-	// admits reports whether the node named "at" accepts calls and connections from the node named "from".
+	// The function "admits" reports whether the node named "at" accepts calls and connections from the node named "from".
 	admits func(at, from string) bool
 }
 
-// link holds the injected faults for one direction between two nodes.
+// A link holds the injected faults for one direction between two nodes.
 type link struct {
 	cut                       bool
 	rejects                   bool    // refuses new connections and calls, as a firewall can
@@ -83,7 +83,7 @@ func newNet() *memNet {
 	return n
 }
 
-// change applies the callback to the links from one node to another. "*" matches every node that has ever been up.
+// The method change applies the callback to the links from one node to another. "*" matches every node that has ever been up.
 func (n *memNet) change(from, to string, do func(*link)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -143,8 +143,8 @@ func (n *memNet) setAdmits(admits func(at, from string) bool) {
 	n.admits = admits
 }
 
-// refuse breaks a node's connections, and clears all link faults. That node and all others then reject each other, until the test
-// calls setAdmits(nil). Unlike n.isolate, this method leaves no messages buffered in transit.
+// The method refuse breaks a node's connections, and clears all link faults. That node and all others then reject each other,
+// until the test calls setAdmits(nil). Unlike n.isolate, this method leaves no messages buffered in transit.
 func (n *memNet) refuse(name string) {
 	n.setAdmits(func(at, from string) bool { return at != name && from != name })
 	n.mu.Lock()
@@ -153,8 +153,8 @@ func (n *memNet) refuse(name string) {
 	n.clearFaults()
 }
 
-// reject resets the connections of a running node, and refuses new ones in both directions, until clearFaults. To the others
-// it looks as if the node's process were gone.
+// The method reject resets the connections of a running node, and refuses new ones in both directions, until clearFaults is
+// called. To the other nodes, it looks as if the node's process were gone.
 func (n *memNet) reject(name string) {
 	n.change(name, "*", func(l *link) { l.rejects = true })
 	n.change("*", name, func(l *link) { l.rejects = true })
@@ -206,7 +206,8 @@ func (n *memNet) answersHeld(from, to string) (count int) {
 	return count
 }
 
-// blocked reports whether the pipe's link is cut or holds back the pipe's messages. The caller holds the network's lock.
+// The method blocked reports whether the pipe's link is cut or holds back the pipe's messages. The caller holds the network's
+// lock.
 func (p *pipe) blocked() bool {
 	l := p.net.link(p.from, p.to)
 	held := l.holdRequests
@@ -377,8 +378,8 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 	return nil, errors.New("connection lost")
 }
 
-// pass simulates sending one message over the link between two nodes. It blocks while the link is cut, and fails if the message
-// is lost.
+// The method pass simulates sending one message over the link between two nodes. It blocks while the link is cut, and fails if
+// the message is lost.
 func (l *memLinks) pass(ctx context.Context, from, to string) error {
 	n := l.net
 	n.mu.Lock()

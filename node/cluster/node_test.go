@@ -38,8 +38,8 @@ func newNode(c *Cluster, st *state.Store, dir string, disk *logDisk) *node {
 	return &node{Cluster: c, st: st, dir: dir, disk: disk, users: semaphore.NewWeighted(maxUsers)}
 }
 
-// use runs the given function while keeping the state open. If the state is already closed, it returns false without running the
-// function.
+// The method use runs the given function while keeping the state open. If the state is already closed, the method returns false
+// without running the function.
 func (n *node) use(do func()) bool {
 	_ = n.users.Acquire(context.Background(), 1)
 	defer n.users.Release(1)
@@ -180,7 +180,7 @@ func (n *node) prepare(ctx context.Context) error {
 	return err
 }
 
-// passport is a minimal wallet for one passport. It signs operations, and tracks the newest accepted one as head.
+// A passport is a minimal wallet for one passport. It signs operations, and keeps the newest accepted one in the field "head".
 type passport struct {
 	key  jws.PrivateKey
 	id   registry.ID
@@ -215,7 +215,7 @@ func (p *passport) record(keyID string) *registry.Record {
 // spare returns a new public key whose private key is discarded.
 func (p *passport) spare() jws.Multikey { return testkit.Key().Public().Multikey() }
 
-// next signs an operation that follows the head. It does not change the head: call setHead for that.
+// The method next signs an operation that follows the head. It does not change the head: call setHead for that.
 func (p *passport) next(act registry.Act) *registry.Operation {
 	c := registry.Content{Act: act, ID: p.id, Prev: p.head, Seq: p.seq + 1}
 	if act == registry.Update {

@@ -97,7 +97,7 @@ func (c *Cluster) IsLeaderless() bool {
 func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
 // WasDroppedByRecovery reports whether this node is on the old side of a split brain. It returns true once a recovered node has
-// told this node that the recovery dropped it. Normally only a leader asks other nodes whether it was dropped.
+// said that the recovery dropped this node. Normally, a node asks the others about that only while it is the leader.
 func (c *Cluster) WasDroppedByRecovery() bool { return c.others.WasDroppedByRecovery() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.

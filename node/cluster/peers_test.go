@@ -40,8 +40,8 @@ func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 		n3 := f.server("n3").node()
 
 		// expectClientsToRead waits until n3 has lost contact with the leader. It then checks the errors of CheckReady,
-		// CheckStalenessWithinLimit and ReadIndex. Each error must contain the argument "want", and must not contain the argument
-		// "unwanted".
+		// CheckStalenessWithinLimit and AwaitAcknowledgedWrites. Each error must contain the argument "want", and must not
+		// contain the argument "unwanted".
 		expectClientsToRead := func(want, unwanted string) {
 			t.Helper()
 			time.Sleep(n3.cfg.ReportWait + MaxContactAge)

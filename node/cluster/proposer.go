@@ -53,18 +53,18 @@ type proposer struct {
 // proposal is a validated command that waits to be proposed.
 type proposal struct {
 	command state.Command
-	// term is the term in which the command was validated. The command must not be proposed in any other term.
+	// The field "term" is the term in which the command was validated. The command must not be proposed in any other term.
 	term    *lifecycle.LeaderTerm
 	outcome chan<- outcome // buffered, so that the proposer never waits for the submitter
 }
 
-// outcome is what a proposal's submitter receives. err is result.Err, or the reason why there is no result.
+// An outcome is what a proposal's submitter receives. The field err is result.Err, or the reason why there is no result.
 type outcome struct {
 	result state.Result
 	err    error
 }
 
-// run sends batches until p.close is called.
+// The method run sends batches until p.close is called.
 func (p *proposer) run() {
 	defer close(p.stopped)
 
@@ -160,8 +160,8 @@ func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	return batch, nil
 }
 
-// send proposes a batch, and returns the number of Raft entries in the batch. The caller must have taken one of the slots that
-// limit the batches in flight. The slot is released once the batch's outcome is known.
+// The method send proposes a batch, and returns the number of Raft entries in the batch. The caller must have taken one of the
+// slots that limit the batches in flight. The slot is released once the batch's outcome is known.
 func (p *proposer) send(proposals []proposal) int {
 	term := p.leadership.Leading()
 	now, err := p.leadership.checkedTime()
@@ -206,8 +206,8 @@ func (p *proposer) send(proposals []proposal) int {
 	return len(entries)
 }
 
-// finish waits until a batch is applied, and sends each submitter its outcome. If leadership is lost, the first entries may
-// succeed and the others fail.
+// The method finish waits until a batch is applied, and sends each submitter its outcome. If leadership is lost, the first
+// entries may succeed and the others fail.
 func (p *proposer) finish(entries []*proposedEntry) {
 	errs := make([]error, len(entries))
 	for i, e := range entries {
@@ -239,7 +239,8 @@ func failAll(proposals []proposal, err error) {
 	}
 }
 
-// close stops accepting commands. It waits for the batches in flight, but no longer than Config.ProposeTimeout.
+// The method close stops the proposer from accepting commands. It waits for the batches in flight, but no longer than
+// Config.ProposeTimeout.
 func (p *proposer) close() {
 	close(p.closing)
 	<-p.stopped

@@ -17,7 +17,7 @@ const (
 	backlogWait  = 50 * time.Millisecond
 )
 
-// backlog counts the writes that have reached this node, and are not parsed yet.
+// A backlog counts the writes that have reached this node, and are not parsed yet.
 type backlog struct {
 	writes atomic.Int32
 	queued func() int // returns the length of the proposer's queue
@@ -32,7 +32,7 @@ func newBacklog(queued func() int, batchCommands int) *backlog {
 	return &backlog{queued: queued, enough: enough, changed: make(chan struct{}, 1)}
 }
 
-// add registers a write that is about to be parsed. The caller must call b.done afterwards.
+// The method add registers a write that is about to be parsed. The caller must call b.done afterwards.
 func (b *backlog) add() { b.writes.Add(1) }
 
 func (b *backlog) done() {

@@ -76,8 +76,8 @@ func (c *Cluster) isSilentNonvoter(member raft.Server) bool {
 	return reported && time.Since(last.At) >= c.cfg.ReportWait
 }
 
-// probe returns why a member is unreachable, or nil. Unlike c.others.Call it records no outage, so it does not affect the
-// warnings of /readyz.
+// The method probe returns why a member is unreachable, or nil. Unlike c.others.Call, it records no outage, so it does not affect
+// the warnings of /readyz.
 func (c *Cluster) probe(name string) error {
 	ctx, cancel := context.WithTimeout(c.life.Context(), c.cfg.ReportWait/2)
 	defer cancel()

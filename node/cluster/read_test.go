@@ -56,7 +56,7 @@ func TestReadDoesNotJoinLeadershipCheckInProgress(t *testing.T) {
 	}
 }
 
-// WaitIndex returns when the given Raft index is applied, or with an error when its context ends.
+// AwaitAppliedIndex returns when the given Raft index is applied, or with an error when its context ends.
 func TestWaitIndexReturnsOnceIndexIsApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -92,8 +92,8 @@ func (c watchedContext) Done() <-chan struct{} {
 	return c.Context.Done()
 }
 
-// Close must unblock calls of WaitIndex. After a snapshot install, the new state opens only when all readers of the old state
-// have finished. A blocked reader could therefore keep a follower offline until the follower is so far behind that it needs
+// Close must unblock calls of AwaitAppliedIndex. After a snapshot install, the new state opens only when all readers of the old
+// state have finished. A blocked reader could therefore keep a follower offline until the follower is so far behind that it needs
 // another snapshot.
 func TestWaitIndexFailsWhenClusterCloses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {

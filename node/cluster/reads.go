@@ -150,7 +150,8 @@ func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	return 0, r.leadership.Explain(retry)
 }
 
-// handleReadIndex serves a follower's askLeader. The request shares a round with the leader's own readers.
+// handleReadIndex handles the request that a follower sends in askLeader. The request shares a round with the leader's own
+// readers.
 func (r *reads) handleReadIndex(ctx context.Context, _ peerrpc.EmptyMessage) (readIndexReply, error) {
 	if r.leadership.Leading() == nil {
 		return readIndexReply{}, r.leadership.Explain(peerrpc.ErrNoLeader)
@@ -192,7 +193,7 @@ func (r *readRounds) join() *readRound {
 	return r.next
 }
 
-// begin closes the next round to further readers, and returns it. It returns nil if no reader waits.
+// The method begin closes the next round to further readers, and returns that round. It returns nil if no reader waits.
 func (r *readRounds) begin() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()

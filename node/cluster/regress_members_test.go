@@ -43,7 +43,7 @@ func (n *node) requestAdmission(t testing.TB, name string, d time.Duration) erro
 	return n.callAs(ctx, name, peerrpc.MethodAdmit, peerrpc.EmptyMessage{})
 }
 
-// votes reports whether the named node is a voter in n's Raft configuration.
+// The method votes reports whether the named node is a voter in n's Raft configuration.
 func (n *node) votes(name string) bool { return slices.Contains(n.voters(), name) }
 
 // waitAllUp waits until all nodes run and have caught up with the leader. It returns the leader.
@@ -147,7 +147,7 @@ func TestSeveralDeadVotersAreRemovedAutomatically(t *testing.T) {
 			return checkMinimumKept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
 		})
 
-		// A third dead voter must stay, because only two would remain.
+		// A third dead voter must stay a member, because its removal would leave only two voters.
 		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 		last := time.Now()
 		testkit.Eventually(t, "the third has been silent for long", func() bool {

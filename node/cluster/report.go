@@ -34,7 +34,8 @@ type reportReply struct {
 
 	KeepFrom uint64 `cbor:"5,keyasint,omitempty"` // the first Raft entry that any snapshot receiver still needs
 
-	// SplitWarning is the leader's warning about a split brain. The leader passes it on because followers cannot detect one.
+	// SplitWarning is the leader's warning about a split brain. The leader sends the warning because followers cannot detect a
+	// split brain themselves.
 	SplitWarning string `cbor:"6,keyasint,omitempty"`
 }
 
@@ -42,7 +43,7 @@ type reportReply struct {
 // confirmed its leadership within this time.
 func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTimeout }
 
-// reportToLeader sends this node's report, and renews its freshness from the reply.
+// reportToLeader sends this node's report, and renews this node's freshness from the reply.
 func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	ctx, cancel := context.WithTimeout(ctx, f.cfg.ElectionTimeout)
 	defer cancel()

@@ -277,8 +277,8 @@ func TestMostlyEmptyRaftLogIsCompacted(t *testing.T) {
 	})
 }
 
-// A node refuses to start if its Raft log does not continue where its state ends. In each case, the arguments of the store helper
-// are the first index, the last index and the term.
+// A node refuses to start if its Raft log does not continue where its state ends. In each case, the numbers passed to the helper
+// "store" are the first index, the last index and the term.
 func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -366,7 +366,7 @@ func TestStartupFailsIfRaftLogAndStateDisagree(t *testing.T) {
 	}
 }
 
-// A data directory can be opened only under the name of the node that created it. The open helper uses the name "a" by default.
+// A data directory can be opened only under the name of the node that created it. The helper "open" uses the name "a" by default.
 func TestStartupRejectsChangedNodeName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()

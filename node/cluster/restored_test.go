@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// backup takes an online backup of the leader, and returns its bytes.
+// The method backup takes an online backup of the leader, and returns the backup's bytes.
 func (f *fleet) backup() []byte {
 	f.t.Helper()
 	backup, err := f.waitSettled().Backup(timeoutContext(f.t), false)
@@ -45,7 +45,7 @@ func (s *server) onDisk() {
 	s.dir, s.fs = s.f.t.TempDir(), nil
 }
 
-// restore restores a backup to the directory of a stopped node.
+// The method restore unpacks a backup into the directory of a stopped node.
 func (s *server) restore(ctx context.Context, r io.Reader) error {
 	_, err := Restore(ctx, s.config(s.dir), s.dir, r, s.f.founders, fsm.RestoreOptions{})
 	return err

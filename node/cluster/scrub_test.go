@@ -94,7 +94,7 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 	})
 }
 
-// scrub runs an erasure scrub, and checks that it covers the latest erasure.
+// The function scrub runs an erasure scrub, and checks that the scrub covers the latest erasure.
 func scrub(t *testing.T, n *node) {
 	t.Helper()
 	if err := n.ScrubErasedData(t.Context()); err != nil {

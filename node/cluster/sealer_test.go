@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// seals returns the number of seals in the registry's log. A seal is a leaf with the map root that covers all earlier entries.
+// The method seals returns the number of seals in the registry's log. A seal is a leaf with the map root that covers all earlier
+// entries.
 func (n *node) seals(t testing.TB) (count int) {
 	t.Helper()
 	for from := uint64(0); ; {
@@ -37,7 +38,7 @@ func (n *node) seals(t testing.TB) (count int) {
 	}
 }
 
-// sealed reports whether the registry's log ends in a seal.
+// The method sealed reports whether the registry's log ends in a seal.
 func (n *node) sealed() bool {
 	last, _ := n.st.LogEntries(max(n.st.NextLogPosition(), 1)-1, 1)
 	return len(last) == 1 && last[0].Type == registry.EntrySeal

@@ -69,7 +69,7 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 
 	c.NoSnapshotRestoreOnStart = true // the state is on disk already
 	c.SnapshotInterval = never
-	c.SnapshotThreshold = 1 << 62 // never reached
+	c.SnapshotThreshold = 1 << 62 // so high that the threshold is never reached
 	return c
 }
 
@@ -275,7 +275,7 @@ func (c *Cluster) Close() error {
 	return c.closeErr
 }
 
-// shutdown stops everything that uses the log or the state.
+// The method shutdown stops everything that uses the log or the state.
 func (c *Cluster) shutdown() error {
 	c.writes.proposer.close()
 

@@ -78,7 +78,7 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 			restoredFleet.mustHavePassports(s.name, all...)
 		}
 
-		// Put n3 back to its freshly restored data, and start it while n1 cannot be reached.
+		// Roll n3 back to its freshly restored data, and start it while n1 cannot be reached.
 		restoredFleet.makeLeader("n2")
 		n3.halt()
 		n3.mu.Lock()
@@ -136,8 +136,9 @@ func TestRestartedNodeAcceptsNewMemberAsLeader(t *testing.T) {
 	})
 }
 
-// admits reports whether the node "at" accepts a connection from the node "from". As in production, Cluster.IsKnownNode decides.
-// A starting node has no Cluster yet, so it accepts only the founders until IsKnownNode is available.
+// The method admits reports whether the node "at" accepts a connection from the node "from". As in production,
+// Cluster.IsKnownNode decides. A starting node has no Cluster yet, so it accepts only the founders until IsKnownNode is
+// available.
 func (f *fleet) admits(at, from string) bool {
 	if n := f.server(at).node(); n != nil {
 		return n.IsKnownNode(from)

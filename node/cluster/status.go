@@ -74,7 +74,8 @@ type Status struct {
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts the ones whose outcome is unknown, or that the leader
 	// could not accept.
 	Forwarded, ForwardErrors uint64
-	// Pauses counts the times that this process, as the leader, was paused long enough for another node to be elected.
+	// Pauses counts how often this process was paused while it was the leader, if the pause was long enough for another node to
+	// be elected.
 	Pauses uint64
 	// SnapshotsSent counts the snapshots made for nodes that need entries which the Raft log has already dropped.
 	SnapshotsSent uint64

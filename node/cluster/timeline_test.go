@@ -16,7 +16,7 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 5)
-		f.mustSeal() // seal now, so that no seal is appended between the backup and the call of NextPosition
+		f.mustSeal() // seal now, so that no seal is appended between the backup and the call of NextLogPosition
 		data := f.backup()
 		original := f.waitSettled().st.Timelines()
 		position := f.waitSettled().st.NextLogPosition()

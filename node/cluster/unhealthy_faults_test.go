@@ -54,8 +54,8 @@ var (
 	}
 )
 
-// host simulates the machine of one server: its disk, clock, signing key and route to the witnesses. Each of them
-// misbehaves according to the current fault.
+// A host simulates the machine of one server: its disk, clock, signing key and route to the witnesses. Each of them misbehaves
+// according to the current fault.
 type host struct {
 	fault    atomic.Pointer[persistentFault]
 	stopping atomic.Bool // when set, hung calls return, as they would if the process exited

@@ -116,7 +116,7 @@ func (f *faultyFleet) others(name string) (names []string) {
 	return slices.DeleteFunc(names, func(other string) bool { return other == name })
 }
 
-// restart stops a node, by a crash or gracefully, and starts it again. The host keeps its fault.
+// The method restart stops a node, by a crash or gracefully, and starts it again. The host keeps its fault.
 func (f *faultyFleet) restart(name string, crash bool) {
 	s, h := f.server(name), f.hosts[name]
 	h.stopping.Store(true)
@@ -169,7 +169,8 @@ func (f *fleet) term() (term uint64) {
 	return term
 }
 
-// proves reports whether the named node has published the log entry at the given position, and serves a valid proof bundle for p.
+// The method proves reports whether the named node has published the log entry at the given position, and serves a valid proof
+// bundle for p.
 func (f *faultyFleet) proves(name string, p *passport, position uint64) (proved bool) {
 	if n := f.server(name).node(); n != nil {
 		n.use(func() {

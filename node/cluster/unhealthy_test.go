@@ -197,7 +197,7 @@ type scenarioRun struct {
 	acknowledged []*passport
 }
 
-// play runs a scenario with an unhealthy minority, and returns how long writes and proofs were unavailable.
+// The method play runs a scenario with an unhealthy minority, and returns how long writes and proofs were unavailable.
 func (run *scenarioRun) play() (writes, proofs time.Duration) {
 	leader := run.leader().cfg.Name
 	names := append(run.others(leader), leader)
@@ -278,7 +278,7 @@ func (run *scenarioRun) playShared() {
 	run.mustWork(writesAfterError, true)
 }
 
-// await fails the test unless ok() returns true by began.Add(limit).
+// The method await fails the test unless ok() returns true by the time began.Add(limit).
 func (run *scenarioRun) await(what string, began time.Time, limit time.Duration, ok func() bool) {
 	run.t.Helper()
 	for !ok() && time.Since(began) <= limit {

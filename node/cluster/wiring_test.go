@@ -56,7 +56,7 @@ func withoutRPCFilter(w *wiring) {
 	f.Transport = deaf{f.Transport}
 }
 
-// deaf is a transport that never delivers an incoming RPC.
+// The type deaf is a transport that never delivers an incoming RPC.
 type deaf struct{ raft.Transport }
 
 func (deaf) Consumer() <-chan raft.RPC { return nil }

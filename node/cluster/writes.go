@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxAttempts limits how often a write is validated and proposed. Validation takes no lock, so the record may change between a
-// write's validation and its Apply. Apply then rejects the write, and the write is validated again.
+// maxAttempts limits how often a write is validated and proposed. Validation takes no lock, so the record may change after a
+// write is validated and before it is applied. Apply then rejects the write, and the write is validated again.
 const maxAttempts = 16
 
 // The writes type accepts clients' writes. The leader validates each write against its state, in the caller's goroutine and
@@ -108,7 +108,7 @@ func (w *writes) checkClusterVersion(clusterVersion uint32) error {
 		w.raft.Members(), w.reports.All(), time.Now())
 }
 
-// submit writes s, on this node or through the leader. If there is no leader, it waits for one.
+// The method submit executes the write s, on this node or through the leader. If there is no leader, the method waits for one.
 func (w *writes) submit(ctx context.Context, s submission) (state.Result, error) {
 	release, err := w.life.KeepStateStoreOpen()
 	if err != nil {
@@ -163,8 +163,8 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.WritePriori
 			return state.Result{}, err
 		}
 
-		// The clock is not checked here. The proposer checks it before writing, and revalidate checks it before rejecting a
-		// write.
+		// The clock is not checked here. The proposer checks the clock before writing, and w.revalidate checks it before
+		// rejecting a write.
 		p, known, err := validate(w.clocks.Now())
 		if err != nil {
 			p, known, err = w.revalidate(ctx, validate)

@@ -26,7 +26,7 @@ const (
 	spoilVariable  = "DCANN_CHAOS_SPOIL"      // names the file that controls corruptSignatures
 )
 
-// guards maps the name of each safety mechanism to the function that disables it.
+// The table "guards" maps the name of each safety mechanism to the function that disables the mechanism.
 var guards = map[string]func(*cluster.Config){
 	"confirm": skipLeaderConfirmation,
 	"flush":   skipStateFlush,

@@ -14,7 +14,7 @@ var ErrClosed = errors.New("the node closes")
 // Raft's own applied index is not suitable: it advances when an entry is handed to the FSM, before the entry is applied.
 type appliedIndex struct {
 	index atomic.Uint64
-	// waiting is the number of goroutines inside a.wait. If it is 0, a.advance does not take the lock.
+	// The field "waiting" is the number of goroutines inside a.wait. If that number is 0, a.advance does not take the lock.
 	waiting atomic.Int64
 
 	mu      sync.Mutex
@@ -23,8 +23,8 @@ type appliedIndex struct {
 
 func (a *appliedIndex) load() uint64 { return a.index.Load() }
 
-// advance sets the index and wakes the waiters that it satisfies. The entries up to index must already be visible to
-// readers.
+// The method advance sets the index, and wakes the callers that wait for that index or an earlier one. The entries up to index
+// must already be visible to readers.
 func (a *appliedIndex) advance(index uint64) {
 	a.index.Store(index)
 	if a.waiting.Load() == 0 {
@@ -41,8 +41,8 @@ func (a *appliedIndex) advance(index uint64) {
 	}
 }
 
-// wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once the quit channel is closed. A closing
-// node applies no more entries, but waits for all callers to return. Without the quit channel, the node would hang.
+// The method wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once the quit channel is closed. A
+// closing node applies no more entries, but waits for all callers to return. Without the quit channel, the node would hang.
 func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	if a.load() >= index {
 		return nil

@@ -103,7 +103,8 @@ func (m *StateMachine) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
-// apply applies the entries to the store. An error is fatal: it stops the node, and all later calls return it.
+// The method apply passes the entries to the store. An error is fatal: it stops the node, and all later calls return the same
+// error.
 func (m *StateMachine) apply(logs []*raft.Log) ([][]state.Result, error) {
 	if m.failed != nil {
 		return nil, m.failed

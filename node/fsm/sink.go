@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// sink is the raft.SnapshotSink for one snapshot. Raft uses it in two ways. For a snapshot from another node, Raft writes
-// an archive, which the sink unpacks beside the active state. For a local snapshot, Raft writes nothing and only calls
-// Close. Not safe for concurrent use: Raft uses it from one goroutine.
+// A sink is the raft.SnapshotSink for one snapshot. Raft uses it in two ways. For a snapshot from another node, Raft writes an
+// archive, which the sink unpacks beside the active state. For a local snapshot, Raft writes nothing and only calls Close. A sink
+// is not safe for concurrent use: Raft uses it from one goroutine.
 type sink struct {
 	snaps              *SnapshotStore
 	id                 string
@@ -110,8 +110,8 @@ func (s *sink) Close() error {
 	return s.snaps.st.Flush()
 }
 
-// finishReceiving verifies and syncs a received snapshot, and registers it. Raft activates it later, through
-// Machine.Restore.
+// finishReceiving verifies and syncs a received snapshot, and registers it. Raft activates the snapshot later, through
+// StateMachine.Restore.
 func (s *sink) finishReceiving() error {
 	d := s.snaps.dir
 	h, err := s.receiver.Finish()

@@ -46,7 +46,8 @@ type trackedSnapshot struct {
 	SnapshotInfo
 	path   string
 	expire context.CancelCauseFunc // nil for an incoming snapshot, which cannot be expired
-	// unused is set if the snapshot's reader has finished, but the snapshot could not be removed. snapshotSet.mu guards it.
+	// The flag "unused" is set if the snapshot's reader has finished, but the snapshot could not be removed. snapshotSet.mu
+	// guards the flag.
 	unused bool
 }
 
@@ -141,8 +142,8 @@ func (d *Dir) selectSnapshots(matches func(*trackedSnapshot) bool) (selected []*
 	return selected
 }
 
-// inspect opens a snapshot as a database, and passes it to the read callback. The callback's context ends when either of the two
-// given contexts does.
+// The method inspect opens a snapshot as a database, and passes that database to the callback "read". The callback's context ends
+// when either of the two given contexts does.
 func (d *Dir) inspect(ctx, expiry context.Context, snapshot *trackedSnapshot, read func(context.Context, *state.Store) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -137,7 +137,7 @@ func (ws *WitnessClient) InitFromCheckpoint(published proof.Checkpoint) {
 // objectionGrace is how long ConfirmLogIsCurrent waits for the other witnesses once it has a quorum.
 const objectionGrace = time.Second
 
-// lacks reports whether the checkpoint c is missing from the log. If there is an error, the result is meaningless.
+// The method lacks reports whether the checkpoint c is missing from the log. If there is an error, the result is meaningless.
 func (q LogConfirmationRequest) lacks(c proof.Checkpoint) (bool, error) {
 	if c.Size > q.Next.Size {
 		return true, nil
@@ -152,9 +152,9 @@ func (q LogConfirmationRequest) lacks(c proof.Checkpoint) (bool, error) {
 	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
 
-// consult asks one witness for the log size that it has cosigned. In parallel, consult reads the witness's monitoring endpoint,
-// which serves the last cosigned checkpoint. That endpoint is optional and may lag. Its response can therefore raise an
-// objection, but never confirms the log.
+// The method consult asks one witness for the log size that the witness has cosigned. In parallel, the method reads the witness's
+// monitoring endpoint, which serves the last cosigned checkpoint. That endpoint is optional and may lag. Its response can
+// therefore raise an objection, but never confirms the log.
 func (ws *WitnessClient) consult(ctx context.Context, w proof.Witness, q LogConfirmationRequest) error {
 	latest := make(chan error, 1)
 	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })

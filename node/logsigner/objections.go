@@ -53,14 +53,14 @@ func (o Objection) Error() string {
 		o.Witness, o.Size, newLog)
 }
 
-// same reports whether both objections have the same log, witness and value of Proved.
+// The method same reports whether both objections have the same log, witness and value of Proved.
 func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge returns the union of two lists of objections, and modifies neither. If several objections have the same log, witness and
-// value of Proved, merge keeps only the one with the latest generation and stage. As a result, nodes converge on the same
-// objections, in whatever order they exchange their lists.
+// The function merge returns the union of two lists of objections, and modifies neither. If several objections have the same log,
+// witness and value of Proved, the result has only the one with the latest generation and stage. As a result, nodes converge on
+// the same objections, in whatever order they exchange their lists.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {

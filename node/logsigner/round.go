@@ -28,9 +28,9 @@ type CosigningRound struct {
 	answers chan cosignature
 }
 
-// AwaitCosignatures returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. If a cosignature's time
-// differs from the checkpoint's time by more than proof.MaxSkew, the cosignature is included but does not count. Call Wait only
-// once.
+// AwaitCosignatures returns the checkpoint with its cosignatures, and the witnesses that count toward a quorum. If a
+// cosignature's time differs from the checkpoint's time by more than proof.MaxSkew, the cosignature is included but does not
+// count. Call AwaitCosignatures only once.
 //
 // The call waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete
 // that quorum. An outage in the second quorum therefore does not delay clients that need only the first.

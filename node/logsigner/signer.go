@@ -30,7 +30,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Signer signs checkpoints for one node. Only one goroutine at a time may call Sign.
+// Signer signs checkpoints for one node. Only one goroutine at a time may call SignCheckpoint or SignWithConfigIndex.
 type Signer struct {
 	Host string     // the operator's part of the origin: see CheckOriginHost
 	Key  jws.Signer // an Ed25519 key, either read from a file or kept in a hardware module
@@ -58,8 +58,8 @@ func CheckOriginHost(host string) error {
 	return nil
 }
 
-// SignCheckpoint returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has a higher
-// timeline number. Sign refuses c if
+// SignCheckpoint returns the origin, size and root of c as a signed note. Each restore from a backup begins a new log, which has
+// a higher timeline number. SignCheckpoint refuses c if
 //
 //   - the given log does not contain c;
 //   - c has a lower timeline number than the last signed checkpoint;
@@ -68,8 +68,8 @@ func (s *Signer) SignCheckpoint(c proof.Checkpoint, log StoredLog) (string, erro
 	return s.SignWithConfigIndex(c, log, 0)
 }
 
-// SignWithConfigIndex is like Sign, and also records raftConfigIndex in the guard file, for LastSignedCheckpoint. It is the
-// Raft index of the cluster's current configuration, or 0 if it is unknown.
+// SignWithConfigIndex is like SignCheckpoint, and also records raftConfigIndex in the guard file, for LastSignedCheckpoint.
+// raftConfigIndex is the Raft index of the cluster's current configuration, or 0 if that index is unknown.
 func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, raftConfigIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
@@ -138,7 +138,7 @@ type SignedCheckpointInfo struct {
 }
 
 // LastSignedCheckpoint returns the last checkpoint that this node has signed, and may be called from any goroutine. If the guard
-// file cannot be read, LastSignedCheckpoint returns nil, and leaves it to Sign to report the error.
+// file cannot be read, LastSignedCheckpoint returns nil. The next attempt to sign reports the error.
 func (s *Signer) LastSignedCheckpoint() *SignedCheckpointInfo {
 	c, configIndex, err := s.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -45,8 +45,8 @@ const (
 // WitnessClient is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is called in its own
 // goroutine, so that none delays another. Only one goroutine at a time may call the methods.
 type WitnessClient struct {
-	// Event reports witness failures and recoveries. By default it calls the notify function given to NewWitnessClient. Replace it
-	// only before the first request.
+	// Event reports witness failures and recoveries. By default it calls the notifyOperator function given to NewWitnessClient.
+	// Replace Event only before the first request.
 	Event event.Reporter
 
 	trust     *proof.Trust
@@ -59,7 +59,7 @@ type WitnessClient struct {
 
 	mu         sync.Mutex
 	objections []Objection
-	failures   map[string]error  // witness name -> the result of the last request
+	failures   map[string]error  // by witness name: the result of the last request
 	cosigned   map[string]string // by witness key: the origin that the witness has cosigned since it last objected
 }
 
@@ -71,7 +71,8 @@ type witnessState struct {
 
 	lock chan struct{} // held during requests to the witness; guards the fields below
 	size int64         // the size that the witness has cosigned (a wrong value costs one extra request)
-	// ours is true if this node obtained the cosignature for that size. The witness is then known to follow this log's history.
+	// The flag "ours" is true if this node obtained the cosignature for that size. The witness is then known to follow this log's
+	// history.
 	ours   bool
 	failed bool // the last request failed, and the operator was notified
 }
@@ -136,7 +137,7 @@ func (ws *WitnessClient) client(w proof.Witness) client.Witness {
 	return client.Witness{URL: w.URL, Transport: ws.transport}
 }
 
-// add calls client.Witness.Add, unless the witness has asked for a pause with Retry-After.
+// The method add calls client.Witness.Add, unless the witness has asked for a pause with Retry-After.
 func (ws *WitnessClient) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
 	a := ws.states[w.Name]
 	if err := a.checkPause(); err != nil {
@@ -158,7 +159,7 @@ func (a *witnessState) checkPause() error {
 	return nil
 }
 
-// cosignature is a witness's response. Its line field is empty if the request failed and will be retried.
+// A cosignature is a witness's response. Its field "line" is empty if the request failed and will be retried.
 type cosignature struct {
 	name, line string
 	at         time.Time     // the cosignature's timestamp
@@ -279,8 +280,8 @@ func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Ch
 	return s, nil
 }
 
-// contradicts reports whether a witness refused to advance from the old size to checkpoint c because it has seen a different
-// history.
+// The method contradicts reports whether a witness has seen a different history, and for that reason refused to advance from the
+// old size to checkpoint c.
 func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log StoredLog, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
@@ -306,7 +307,7 @@ func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c pro
 	return !ok || last.Size != old || errors.Is(log.CheckRoot(last.Size, last.Root), proof.ErrOtherRoot)
 }
 
-// report notifies the operator when a witness starts to fail, and when it recovers.
+// The method report notifies the operator when a witness starts to fail, and when the witness recovers.
 func (ws *WitnessClient) report(ctx context.Context, w proof.Witness, err error) {
 	a := ws.states[w.Name]
 	switch {
@@ -341,7 +342,7 @@ func (ws *WitnessClient) LastWitnessError(witnessName string) error {
 	return ws.failures[witnessName]
 }
 
-// timely reports whether a cosignature's time is within proof.MaxSkew of the checkpoint's.
+// The function timely reports whether a cosignature's time is within proof.MaxSkew of the checkpoint's.
 func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }

@@ -109,8 +109,8 @@ func TestRefusalIsObjectionOnlyIfHistoriesDiffer(t *testing.T) {
 	next := r.SealAndSnapshot()
 
 	for name, c := range map[string]struct {
-		// size is the size that the witness has cosigned. status is the HTTP status of a request that gives this size as the old
-		// size.
+		// The field "size" is the size that the witness has cosigned. The field "status" is the HTTP status for a request that
+		// gives this size as the old size.
 		size, status  int
 		page          string // the checkpoint at the witness's monitoring endpoint
 		wantObjection bool

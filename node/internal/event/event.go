@@ -75,8 +75,8 @@ const (
 	WitnessRecovered    Kind = "witness recovered"
 )
 
-// levels holds the log levels of the events that are not routine. ERROR needs attention now, and WARN soon. All other events are
-// INFO.
+// The map "levels" holds the log levels of the events that are not routine. ERROR needs attention now, and WARN soon. All other
+// events are INFO.
 var levels = map[Kind]slog.Level{
 	StateMismatch:      slog.LevelError,
 	RegistrySplit:      slog.LevelError,

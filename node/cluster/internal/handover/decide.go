@@ -19,7 +19,7 @@ import (
 // can notice the fault too. Leadership then does not move needlessly.
 const stepDownDelay = 2*health.ProbeInterval + health.ProbeInterval/4
 
-// action is what an unhealthy leader does after a poll.
+// An action is what an unhealthy leader does after a poll.
 type action string
 
 const (
@@ -59,7 +59,8 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 // the healthy voters from catching up.
 //
 // The unhealthy leader may win that election again. To avoid an endless series of elections, the caller sets minCommit above the
-// commit index when it forces one. As a result, the node forces another election only after a new entry has been committed.
+// commit index whenever it forces an election. As a result, the node forces another election only after a new entry has been
+// committed.
 func electionHelps(faults health.Faults, poll pollResult, commit, minCommit uint64) bool {
 	return faults.OverallFitness() == wire.Unable && poll.healthyMajority() && commit >= minCommit
 }

@@ -36,7 +36,7 @@ type EarlyElection struct {
 	campaign   atomic.Pointer[campaign]
 }
 
-// campaign is this node's attempt to win an early election.
+// A campaign is this node's attempt to win an early election.
 type campaign struct {
 	term     uint64
 	ctx      context.Context // ends when this node withdraws, or when Raft's own timeout has passed on every voter
@@ -44,11 +44,11 @@ type campaign struct {
 	rivals   map[raft.ServerID]*rival
 }
 
-// rival tracks another member, a potential competitor, during a campaign.
+// A rival tracks another member during a campaign. That member may compete with this node.
 type rival struct {
 	refused atomic.Bool // this node has rejected a pre-vote request from the rival
-	// leaderless is closed when refused is set. The request shows that the rival has lost the leader, so the rival now grants
-	// pre-votes.
+	// The channel "leaderless" is closed when the flag "refused" is set. The rejected request shows that the rival has lost the
+	// leader, so the rival now grants pre-votes.
 	leaderless chan struct{}
 }
 
@@ -137,9 +137,9 @@ func (e *EarlyElection) RequestPreVote(voter raft.ServerID, term uint64, sendPre
 	}
 }
 
-// RejectPreVoteIfRivalIsWeaker rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A stronger rival's
-// request makes this node withdraw, unless this node's election has already begun. The stronger node is the one with the more
-// up-to-date Raft log. If the logs are equal, the node whose name sorts first is the stronger one.
+// RejectPreVoteIfRivalIsWeaker rejects a weaker rival's first pre-vote request during a campaign, and reports whether it did. A
+// stronger rival's request makes this node withdraw, unless this node's election has already begun. The stronger node is the one
+// with the more up-to-date Raft log. If the logs are equal, the node whose name sorts first is the stronger one.
 func (e *EarlyElection) RejectPreVoteIfRivalIsWeaker(rpc raft.RPC) bool {
 	request, ok := rpc.Command.(*raft.RequestPreVoteRequest)
 	if !ok {

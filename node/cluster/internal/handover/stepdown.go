@@ -132,7 +132,7 @@ func (s *StepDownController) stepDown(term uint64, faults health.Faults, poll po
 	s.nextPollAt = time.Now().Add(retryDelay)
 }
 
-// mute stops this leader's heartbeats for the rest of the term. It works even if Raft's main loop hangs.
+// The method mute stops this leader's heartbeats for the rest of the term. It works even if Raft's main loop hangs.
 func (s *StepDownController) mute(term uint64, faults health.Faults) {
 	s.Replication.MuteTerm(term)
 	s.countAndLog(term, fmt.Sprintf("node %s stops sending Raft messages, so that the others elect a leader: %s", s.Name, faults))

@@ -33,7 +33,7 @@ func (w *TransferWatchdog) recordNewTransfer() { w.newTransfer.Store(true) }
 func (w *TransferWatchdog) Run(leader Leader) {
 	ticker := time.Tick(w.Interval)
 
-	var blocked lifecycle.Stopwatch // measures how long every check has found that writes are rejected
+	var blocked lifecycle.Stopwatch // measures for how long the checks have continuously found writes rejected
 	for {
 		select {
 		case <-ticker:
@@ -64,8 +64,8 @@ func (w *TransferWatchdog) Run(leader Leader) {
 	}
 }
 
-// probe tries to append a tick, which is an entry without a client's command. It ignores the result, because AppendTick itself
-// calls RecordPossibleHang if Raft rejects the write because of a transfer.
+// The method probe tries to append a tick, which is an entry without a client's command. It ignores the result, because
+// AppendTick itself calls RecordPossibleHang if Raft rejects the write because of a transfer.
 func (w *TransferWatchdog) probe(leader Leader) {
 	ctx, cancel := context.WithTimeout(context.Background(), w.Interval)
 	defer cancel()

@@ -38,8 +38,8 @@ type Assessment struct {
 // AllFaults returns the active faults, followed by the recently cleared ones.
 func (a Assessment) AllFaults() Faults { return slices.Concat(a.Active, a.Recovering) }
 
-// PublicWarning converts a fault into an error whose text is safe to show to anybody. fault.Reason has details for the operator
-// only.
+// PublicWarning converts a fault into an error whose text is safe to show to anybody. In contrast, fault.Reason has details that
+// only the operator may see.
 func (a Assessment) PublicWarning(fault wire.HealthFault) error {
 	return fmt.Errorf("this node is %s: %w", describeGrade(fault.Fitness), a.errs[fault.Ability])
 }

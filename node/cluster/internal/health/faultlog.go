@@ -26,7 +26,8 @@ type faultLog struct {
 	behindSince time.Time             // zero unless the node was behind at the last update
 }
 
-// update logs the changes since its last call. onlyBehind is true if the storage fault is replication lag, not a disk problem.
+// The method update logs the changes since its last call. onlyBehind is true if the storage fault is replication lag, not a disk
+// problem.
 func (l *faultLog) update(faults Faults, onlyBehind bool, now time.Time) {
 	if !onlyBehind {
 		l.behindSince = time.Time{}

@@ -23,7 +23,8 @@ type FreeSpaceGuard struct {
 	dir     string
 	reserve uint64
 
-	// measuredAt is when Check last measured the free space. It holds a clock.SinceStart value in nanoseconds, and is 0 at first.
+	// measuredAt is when CheckRoomForWrite last measured the free space. It holds a clock.SinceStart value in nanoseconds, and is
+	// 0 at first.
 	measuredAt atomic.Int64
 	free       atomic.Uint64 // the last measurement
 }
@@ -57,8 +58,8 @@ func (f *FreeSpaceGuard) floor(priority WritePriority) uint64 {
 	return f.reserve
 }
 
-// CheckRoomForWrite returns an error of kind Unavailable if there is too little free space for a write of this priority. Check measures the
-// free space at most once a second. While one call is measuring, concurrent calls use the previous measurement.
+// CheckRoomForWrite returns an error of kind Unavailable if there is too little free space for a write of this priority. It
+// measures the free space at most once a second. While one call is measuring, concurrent calls use the previous measurement.
 func (f *FreeSpaceGuard) CheckRoomForWrite(priority WritePriority) error {
 	now := int64(clock.SinceStart())
 	measuredAt := f.measuredAt.Load()

@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// NewFreeSpaceGuard takes the first measurement itself. Otherwise concurrent callers of Check would see a full disk while the first
-// measurement was in progress.
+// NewFreeSpaceGuard takes the first measurement itself. Otherwise concurrent callers of CheckRoomForWrite would see a full disk
+// while the first measurement was in progress.
 func TestFreeSpaceIsMeasuredBeforeFirstCheck(t *testing.T) {
 	t.Parallel()
 	f := NewFreeSpaceGuard(LocalDisk{}, t.TempDir(), 1) // a reserve of one byte

@@ -29,8 +29,8 @@ func (l *SlowStreakTracker) TimeOperation(operation func() error) error {
 	return operation()
 }
 
-// record adds a finished operation to the streak, or ends the streak if the operation was fast. The added time is capped, so that
-// a single pause of the whole process does not look like persistent slowness.
+// The method record adds a finished operation to the streak, or ends the streak if the operation was fast. The added time is
+// capped, so that a single pause of the whole process does not look like persistent slowness.
 func (l *SlowStreakTracker) record(took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -59,8 +59,9 @@ type Monitor struct {
 	past map[wire.Ability]pastFailure
 }
 
-// LatestCheckResults returns the latest result of every check. Each check tests one ability that a leader needs. The check's grade says
-// whether a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come first.
+// LatestCheckResults returns the latest result of every check. Each check tests one ability that a leader needs. The check's
+// grade says whether a failure leaves the node impaired or unable to lead. For each ability, the checks with the worse grade come
+// first.
 //
 // Most failures linger: after such a failure clears, the node stays impaired for a few seconds, because one good probe does not
 // prove that the fault is over. Clock and backlog failures do not linger, because they are measured directly.
@@ -116,8 +117,8 @@ func (m *Monitor) Run() {
 		m.Replication.CheckForStall()
 
 		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice.
-		// Keep the fault if this loop has already logged it, as happens with an offset from the other nodes. Without that fault,
-		// the loop would wrongly log a recovery.
+		// Keep the fault if this loop has already logged it, as happens with an offset from the other nodes. If a logged fault
+		// were omitted, the loop would wrongly log a recovery.
 		//
 		// Check the backlog both before and after AssessHealth, because the backlog can clear while AssessHealth runs.
 		behind := m.Backlog.Fault() != nil

@@ -54,7 +54,7 @@ func (s *StorageCheck) Run(isStandaloneNode bool) {
 	})
 }
 
-// sample records the progress of the Raft log and the state machine. The Monitor calls it every SampleInterval.
+// The method sample records the progress of the Raft log and the state machine. The Monitor calls it every SampleInterval.
 func (s *StorageCheck) sample() {
 	writes := s.Log.WriteLatencies()
 	progress := s.Machine.ProgressMarker()
@@ -134,7 +134,7 @@ func (s *StorageCheck) CheckWriteNotStalled() error {
 	return nil
 }
 
-// slow reports whether writes are slow now, even if that is not a fault yet.
+// The method slow reports whether writes are slow now, even if that is not a fault yet.
 func (s *StorageCheck) slow() bool {
 	return max(s.slowFor(), s.Log.CurrentStallDuration()) > SlowOperationThreshold
 }

@@ -73,9 +73,9 @@ func (c *RaftLogCompactor) trimIfDue() {
 	_ = c.trim(keep)                                // after an error, the next call tries again
 }
 
-// trim deletes the oldest entries of the Raft log, and keeps the given number of entries. The entries to delete are usually
-// already durable in the state, and trim then takes no snapshot. A snapshot would flush a partly filled memtable, and small
-// flushes cause more compactions.
+// The method trim deletes the oldest entries of the Raft log, and keeps the given number of entries. The entries to delete are
+// usually already durable in the state, and the method then takes no snapshot. A snapshot would flush a partly filled memtable,
+// and small flushes cause more compactions.
 //
 // Raft need not be told of the deletion, because it sends a snapshot to any follower whose next entry is missing.
 func (c *RaftLogCompactor) trim(keep uint64) error {

@@ -117,7 +117,7 @@ func (c *StateComparer) logDifference(name string, index uint64, byMajority bool
 	c.Event(event.StateMismatch, what, "members", c.Name+","+name, "index", index)
 }
 
-// stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.
+// stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats the call.
 func (c *StateComparer) stopMember(ctx context.Context, name string, request StateMismatchNotice) {
 	if name == c.Name {
 		c.HandleStateMismatch(name, request)

@@ -39,7 +39,6 @@ type ScrubProgressStore interface {
 
 // PeerCaller sends RPCs to the other nodes. startup.Peers implements it.
 type PeerCaller interface {
-	// IsStandalone reports whether this node is standalone.
 	IsStandalone() bool
 	Call(ctx context.Context, name, method string, request, reply any) error
 }
@@ -55,7 +54,7 @@ type TickAppender interface {
 // LeaderFinder extends TickAppender with helpers for requests that must reach the leader. The leader may be another node.
 type LeaderFinder interface {
 	TickAppender
-	// RetryUntilLeader repeats the callback for a limited time while it returns peerrpc.ErrNoLeader.
+	// RetryUntilLeader repeats the callback, for a limited time, as long as the callback returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 	// Explain replaces a generic error with a more specific cause, if this node knows one.
 	Explain(err error) error

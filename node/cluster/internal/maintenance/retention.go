@@ -24,9 +24,9 @@ type RaftLogRetention struct {
 	peerIndexes map[string]peerIndex // by node name
 }
 
-// receiver is a member that is being sent a snapshot, or is catching up after one.
+// A receiver is a member that is being sent a snapshot, or is catching up after one.
 type receiver struct {
-	// index is the snapshot's Raft index. A leader that has missed a reply resends the entries from this index on.
+	// The field "index" is the snapshot's Raft index. A leader that has missed a reply resends the entries from this index on.
 	index   uint64
 	reached uint64 // the receiver's applied index
 	// progressAt is when the receiver last advanced, or when the transfer ended. It is zero during the transfer.
@@ -65,7 +65,8 @@ func (r *RaftLogRetention) BeginSnapshotTransfer(toNode string, snapshotIndex ui
 	}
 }
 
-// update tracks the receivers' progress, and drops those that have caught up or stalled. PeriodicTasks calls it once a second.
+// The method update tracks the receivers' progress, and drops those that have caught up or stalled. PeriodicTasks calls it once a
+// second.
 func (r *RaftLogRetention) update() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

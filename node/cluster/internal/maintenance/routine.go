@@ -68,7 +68,8 @@ type flushRecord struct {
 	at      time.Time
 	probed  time.Time // when the disk was last written, by that flush or by a probe
 	durable uint64    // the state's durable index after that flush
-	// unflushed is the value of Machine.UnflushedBytes after that flush. Pebble's own flushes do not reset that counter.
+	// The field "unflushed" is the value of Machine.UnflushedBytes after that flush. Pebble's own flushes do not reset that
+	// counter.
 	unflushed int64
 }
 

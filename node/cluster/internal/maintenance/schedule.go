@@ -24,7 +24,7 @@ type ScrubSchedule struct {
 // The time between passes grows by one Period for each bytesPerPeriod of state. A smaller state is scrubbed in one step.
 const bytesPerPeriod = 256 << 20
 
-// tick is how often the Scrubber looks for work.
+// The method tick returns how often the Scrubber looks for work.
 func (s ScrubSchedule) tick() time.Duration {
 	return min(max(s.Period/20, 10*time.Millisecond), 10*time.Second)
 }

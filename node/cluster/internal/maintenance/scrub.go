@@ -72,8 +72,8 @@ func (s *Scrubber) ScrubRaftLogPeriodically() {
 	})
 }
 
-// repeat runs the job at each tick, and stores the job's error in the given LastError. It logs when the job starts failing, and
-// when it recovers.
+// The method repeat runs the job at each tick, and stores the job's error in the given LastError. It logs when the job starts
+// failing, and when the job recovers.
 func (s *Scrubber) repeat(fault *lifecycle.LastError, job func(context.Context) error) {
 	ctx := s.Life.Context()
 	s.Life.RepeatUntilClosing(s.tick(), func() {

@@ -46,8 +46,8 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	return min(s.logRetention()+longest, s.maxHold())
 }
 
-// scrubOldEntries acts only if the Raft log's file holds erased data. It then removes the entries that replication no longer
-// needs. Followers keep the newer entries just as the leader does, because any voter may become the leader.
+// scrubOldEntries removes the entries that replication no longer needs, but only if the Raft log's file holds erased data.
+// Followers keep the newer entries just as the leader does, because any voter may become the leader.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
 	if s.State.LastErasureIndex() <= s.logCleanIndex() {

@@ -36,7 +36,7 @@ func (s *Scrubber) scrubDueTables(ctx context.Context) error {
 			return err
 		}
 
-		// Pause between steps even if the pass is late, as after a clock jump, so that it does not monopolise the disk.
+		// Pause between steps even if the pass is late, as after a clock jump, so that the pass does not monopolise the disk.
 		if !s.Life.Sleep(min(time.Since(began), s.tick())) {
 			return ctx.Err()
 		}

@@ -84,7 +84,7 @@ func (a *Autopilot) start(ctx context.Context) *autopilot.Autopilot {
 	return pilot
 }
 
-// delegate implements the callbacks of raft-autopilot, for one period in which this node leads.
+// A delegate implements the callbacks of raft-autopilot, for one period in which this node leads.
 type delegate struct {
 	autopilot.StablePromoter
 	node *Autopilot
@@ -126,7 +126,7 @@ func (d *delegate) KnownServers() map[raft.ServerID]*autopilot.Server {
 	return d.servers(d.node.Raft.Members(), time.Now())
 }
 
-// servers returns all members. It marks a member as failed if it has been silent for RemoveDeadAfter.
+// The method servers returns all members. A member that has been silent for RemoveDeadAfter is marked as failed.
 func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.ServerID]*autopilot.Server {
 	resumed := d.lastResume(now)
 	reports := d.node.Reports.All()

@@ -1,7 +1,8 @@
 package membership
 
-// This file implements the last step of a join. The new member starts as a nonvoter, and Join waits until the member is promoted
-// and serves reads. A member can vote once it has stored the Raft log, but serves reads only once it has applied the log.
+// This file implements the last step of a join. The new member starts as a nonvoter, and AddNode waits until the member is
+// promoted and serves reads. A member can vote once it has stored the Raft log, but serves reads only once it has applied the
+// log.
 //
 // The leader delays the promotion while the member has a blocker. A blocker is a fault or a missing setting that would keep the
 // member from leading. It is reported as a wire.HealthFault.
@@ -21,16 +22,16 @@ import (
 )
 
 const (
-	// JoinSilenceTimeout is how long Join waits for an unresponsive new member. It is long because a node does not respond while
-	// it opens a received snapshot.
+	// JoinSilenceTimeout is how long AddNode waits for an unresponsive new member. The timeout is long because a node does not
+	// respond while it opens a received snapshot.
 	JoinSilenceTimeout = time.Minute
 
-	// settingsTimeout is how long Join tolerates wrong settings on the new member. The operator may just have fixed the settings
-	// and restarted the member. This delay lets the member's outdated status reports expire.
+	// settingsTimeout is how long AddNode tolerates wrong settings on the new member. The operator may just have fixed the
+	// settings and restarted the member. This delay lets the member's outdated status reports expire.
 	settingsTimeout = MaxSilence + time.Second
 
-	// faultTimeout is how long Join tolerates a fault on the new member, because faults can be transient. For example, a new node
-	// briefly reports that its valid signing key is not allowed. That fault clears once the node has replayed the entry that
+	// faultTimeout is how long AddNode tolerates a fault on the new member, because faults can be transient. For example, a new
+	// node briefly reports that its valid signing key is not allowed. That fault clears once the node has replayed the entry that
 	// added the key.
 	faultTimeout = 15 * time.Second
 )
@@ -119,7 +120,7 @@ func servesReads(status wire.NodeStatus) bool {
 	return status.Heard != nil && *status.Heard <= MaxSilence.Milliseconds() && !status.Stale
 }
 
-// checkBlocker returns Join's error if the blocker has lasted too long, or nil if waiting may still help.
+// checkBlocker returns the error for AddNode if the blocker has lasted too long, or nil if waiting may still help.
 func checkBlocker(name string, blocker wire.HealthFault, lasted time.Duration) error {
 	timeout := faultTimeout
 	if blocker.Ability == abilitySettings {

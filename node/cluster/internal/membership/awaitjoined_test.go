@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A blocker is a problem that prevents a joining node's promotion. Join waits a limited time for the blocker to clear. If the
-// blocker remains, Join fails. The error's kind is Conflict if an operator must fix the settings or the signing key, and
+// A blocker is a problem that prevents a joining node's promotion. AddNode waits a limited time for the blocker to clear. If the
+// blocker remains, AddNode fails. The error's kind is Conflict if an operator must fix the settings or the signing key, and
 // otherwise Unavailable.
 func TestJoinFailsIfPromotionStaysBlocked(t *testing.T) {
 	t.Parallel()

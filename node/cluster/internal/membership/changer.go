@@ -84,7 +84,7 @@ func (c *Changer) TransferLeadership(ctx context.Context, toNode string) error {
 	return c.send(ctx, Request{Change: ChangeTransfer, Name: toNode})
 }
 
-// send calls SendToLeaderOnce, and retries while there is no leader.
+// The method send calls SendToLeaderOnce, and retries while there is no leader.
 func (c *Changer) send(ctx context.Context, request Request) error {
 	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendToLeaderOnce(ctx, request) })
 }
@@ -156,7 +156,7 @@ func (c *Changer) HandleChangeRequest(ctx context.Context, fromNode string, requ
 		request.Change)
 }
 
-// lock acquires c.Changing. It fails if ctx ends first.
+// The method lock acquires c.Changing. It fails if ctx ends first.
 func (c *Changer) lock(ctx context.Context) error {
 	if c.Changing.Acquire(ctx, 1) != nil {
 		return peerrpc.Unavailablef("another membership change is under way, or this one has timed out: " +

@@ -60,7 +60,6 @@ type StoredMembers interface {
 
 // PeerCaller calls the other nodes. startup.Peers implements it.
 type PeerCaller interface {
-	// IsStandalone reports whether this node is standalone.
 	IsStandalone() bool
 	AddressOf(name string) (address string, known bool)
 	Call(ctx context.Context, name, method string, request, reply any) error
@@ -72,7 +71,7 @@ type LeadershipView interface {
 	Leading() *lifecycle.LeaderTerm
 	// Explain replaces a generic error with a more specific cause, if one is known.
 	Explain(err error) error
-	// RetryUntilLeader repeats the callback for a limited time while it returns peerrpc.ErrNoLeader.
+	// RetryUntilLeader repeats the callback, for a limited time, as long as the callback returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error
 }
 

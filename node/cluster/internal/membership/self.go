@@ -15,8 +15,8 @@ import (
 // event.NodeRemovedWhileAway.
 const awayAfter = 30 * time.Second
 
-// OwnMembership caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
-// them is cheap enough for every request. It is safe for concurrent use.
+// OwnMembership caches two facts about this node's own membership: whether the node is the only voter, and whether it was
+// removed. Reading these facts is cheap enough for every request. OwnMembership is safe for concurrent use.
 type OwnMembership struct {
 	Name              string // this node's name
 	Raft              Raft

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// ErrRolledBack means that the node's data directory was replaced by an older copy. The node must be reopened, and then requests
+// ErrRolledBack means that the node's data directory was replaced by an older copy. The node must be reopened. It then requests
 // admission from the leader (Changer.ReadmitAsNonvoter).
 var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
@@ -98,7 +98,7 @@ func (s *StartupCheck) Run() (passed bool) {
 }
 
 // checkOnce sends a hello to all known nodes, and waits for their replies until the timeout. It returns the replies from this
-// registry's nodes, or an error if they show that this node's data are wrong.
+// registry's nodes, or an error if the replies show that this node's data are wrong.
 func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, error) {
 	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
 	defer cancel()
@@ -119,7 +119,7 @@ func (s *StartupCheck) checkOnce(timeout time.Duration) ([]startup.PollResult, e
 
 // requestAdmission asks the leader to demote this node, whose data are older than its backups. It returns ErrRolledBack once a
 // leader has done so, and nil otherwise. The data are marked as rolled back only after the demotion, because the backups alone do
-// not prove a rollback. They may come from a test copy of the node, and an operator can overrule the backup check.
+// not prove a rollback. The backups may come from a test copy of the node, and an operator can overrule the backup check.
 func (s *StartupCheck) requestAdmission(answers []startup.PollResult) error {
 	for _, answer := range answers {
 		if answer.Err != nil || !answer.Hello.HasRun {

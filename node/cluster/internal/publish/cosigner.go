@@ -1,7 +1,7 @@
 package publish
 
 // This file collects the witnesses' cosignatures for checkpoints. The leader makes one checkpoint for each seal. A witness
-// cosigns a checkpoint only if it extends the checkpoints that the witness has seen before. Otherwise the witness objects.
+// cosigns only a checkpoint that extends those that the witness has seen before. The witness objects to any other checkpoint.
 
 import (
 	"context"
@@ -32,7 +32,8 @@ const (
 	abortCheckInterval = 50 * time.Millisecond
 )
 
-// WitnessConfigFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
+// WitnessConfigFunc returns the trust file that lists a country's witnesses, and the transport to those witnesses. The trust file
+// is nil if there are no witnesses.
 type WitnessConfigFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
 
 // CosignatureCollector gets checkpoints cosigned by the external witnesses. It decides when to ask, and how long to wait. Package
@@ -87,16 +88,16 @@ func (c *CosignatureCollector) LastWitnessError(witnessName string) error {
 // UnwitnessedCheckpointCount returns how many checkpoints were published without a quorum of cosignatures.
 func (c *CosignatureCollector) UnwitnessedCheckpointCount() uint64 { return c.unwitnessed.Load() }
 
-// close waits for the requests to the witnesses to end. The caller must have cancelled their context.
+// The method close waits for the requests to the witnesses to end. The caller must have cancelled the requests' context.
 func (c *CosignatureCollector) close() {
 	if c.client != nil {
 		c.client.Close()
 	}
 }
 
-// collect requests the witnesses' cosignatures for a signed checkpoint, and returns the signed note with the cosignatures
-// appended. If there is no quorum within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects,
-// collect returns an error.
+// The method collect asks the witnesses to cosign a signed checkpoint, and returns the signed note with the cosignatures
+// appended. If there is no quorum within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects, the
+// method returns an error.
 func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	if c.client == nil {
 		return checkpoint.Note, nil

@@ -18,7 +18,6 @@ type Raft interface {
 
 // PeerCaller calls the other nodes. startup.Peers implements it.
 type PeerCaller interface {
-	// IsStandalone reports whether this node is standalone.
 	IsStandalone() bool
 	Call(ctx context.Context, name, method string, request, reply any) error
 }

@@ -114,7 +114,7 @@ func (n *testNode) createPassport() {
 	n.apply(proposal)
 }
 
-// seal appends a seal to the log, and makes the other voters report the same root hash.
+// The method seal appends a seal to the log, and makes the other voters report the same root hash.
 func (n *testNode) seal() {
 	n.Life.WaitForGoroutines() // wait for outstanding calls, which read n.replies
 	n.apply(state.SealProposal())
@@ -124,7 +124,7 @@ func (n *testNode) seal() {
 	n.replies = map[string]RootHashReply{"b": reply, "c": reply}
 }
 
-// apply commits one command, and returns its index.
+// The method apply commits one command, and returns the command's index.
 func (n *testNode) apply(proposal state.Proposal) uint64 {
 	batch := state.Batch{Time: registry.MillisOf(time.Now()), Commands: []state.Command{proposal.Command()}}
 	data, err := batch.Encode()

@@ -43,8 +43,8 @@ func (o *WitnessObjections) Overrule(witnessName string) error {
 	return o.Store.Overrule(o.origin(), witnessName)
 }
 
-// check stores the objections that this node received as the leader of the given term. It returns an error if an objection to the
-// log is active. The argument "origin" identifies that log.
+// The method check stores the objections that this node received as the leader of the given term. It returns an error if an
+// objection to the log is active. The argument "origin" identifies that log.
 func (o *WitnessObjections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []logsigner.Objection) error {
 	var toStore []logsigner.Objection
 	combined := o.Store.BlockingObjections(origin, received...)
@@ -77,7 +77,7 @@ func mostSerious(objections []logsigner.Objection) error {
 	return chosen
 }
 
-// exchange stores the objections that another voter has sent, and returns this node's objections to the current log.
+// The method exchange stores the objections that another voter has sent, and returns this node's objections to the current log.
 func (o *WitnessObjections) exchange(theirs []logsigner.Objection) []logsigner.Objection {
 	if o.Store == nil {
 		return nil
@@ -87,8 +87,8 @@ func (o *WitnessObjections) exchange(theirs []logsigner.Objection) []logsigner.O
 	return o.Store.ForOrigin(o.origin())
 }
 
-// origin returns the name of the current log. It takes the name from the checkpoint that is to be signed next. If no checkpoint
-// is due, it uses the last published one. It returns "" while neither exists.
+// The method origin returns the name of the current log. The name comes from the checkpoint that is to be signed next or, if no
+// checkpoint is due, from the last published one. The result is "" while neither checkpoint exists.
 func (o *WitnessObjections) origin() string {
 	log := o.State.Log()
 	next, due := log.UnpublishedCheckpoint(o.LogSigner.Host)

@@ -42,8 +42,8 @@ type Publisher struct {
 	failureLoggedAt time.Time               // zero while publishing works
 }
 
-// publish publishes the checkpoint of the latest seal, unless that is done already. It returns false if the caller should try
-// again later.
+// The method publish tries to publish the checkpoint of the latest seal, unless that is done already. It returns false if the
+// caller should try again later.
 func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) bool {
 	log := p.State.Log()
 	// Without a key there is nothing to retry. A missing key is a failure only if the registry has published checkpoints before.
@@ -112,8 +112,8 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	return err
 }
 
-// sign returns the checkpoint's signed note, if this node still leads. The signer also records the current Raft configuration
-// index, which later leaders need (see largestsigned.go).
+// The method sign returns the checkpoint's signed note, if this node still leads. The signer also records the current Raft
+// configuration index, which later leaders need (see largestsigned.go).
 func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	p.signing.Store(true)
 	defer p.signing.Store(false)

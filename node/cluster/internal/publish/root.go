@@ -92,7 +92,7 @@ type RootHashCheck struct {
 	Quarantine func(reason error)                            // stops this node because its state is corrupt
 }
 
-// answer returns this node's reply to a request, without RootHashReply.Signed.
+// The method answer returns this node's reply to a request, without RootHashReply.Signed.
 func (r *RootHashCheck) answer(ctx context.Context, request RootHashRequest) (RootHashReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
@@ -112,7 +112,7 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 	defer cancel()
 
 	index, _ := r.State.AppliedIndexAndTerm()
-	ownObjections := r.Objections.exchange(nil) // given nil, exchange adds nothing and only returns this node's objections
+	ownObjections := r.Objections.exchange(nil) // with nil, the call stores nothing and only returns this node's objections
 	request := RootHashRequest{Index: index, Objections: ownObjections}
 	voters := startup.VoterNames(r.Raft.Members())
 

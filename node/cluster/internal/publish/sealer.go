@@ -175,7 +175,8 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	}
 }
 
-// backfill adds the next log entries to the Merkle tree, unless the disk is full or damaged. It returns how long to sleep.
+// The method backfill adds the next log entries to the Merkle tree, unless the disk is full or damaged. It returns how long to
+// sleep.
 func (s *Sealer) backfill() time.Duration {
 	if s.Writer.CheckSpace() != nil || s.State.DiskError() != nil || s.State.CorruptionError() != nil {
 		return idleInterval

@@ -93,7 +93,7 @@ func (k timedKey) Sign(message []byte) (signature []byte, err error) {
 	return signature, err
 }
 
-// probe makes a test signature, if one is due, and stores the result for Fault.
+// The method probe makes a test signature, if one is due, and stores the result for Fault.
 func (s *Signer) probe(isLeader bool) {
 	published := s.State.Log().CurrentPublication()
 	if published == nil || s.Replica || time.Since(s.settingsCheckedAt) < health.ProbeInterval/2 {

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
-// failure is the error of a leader's last attempt to publish. It is outdated once the term has ended.
+// A failure holds the error of a leader's last attempt to publish. The failure is outdated once the term has ended.
 type failure struct {
 	term *lifecycle.LeaderTerm
 	err  error

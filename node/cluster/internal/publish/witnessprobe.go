@@ -88,7 +88,7 @@ func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 	return trust.IsFirstQuorum(signers) && !trust.IsQuorum(signers)
 }
 
-// probe updates the fault, and reports whether this node reaches a quorum of witnesses.
+// The method probe updates the fault, and reports whether this node reaches a quorum of witnesses.
 func (w *WitnessProbe) probe() bool {
 	// Read the other voters' result before probing. All witnesses may be down during this node's probe, and come back just after
 	// the probe. If the result were read afterwards, it could show that another voter reaches the witnesses, and this node would

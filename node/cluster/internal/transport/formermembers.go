@@ -166,7 +166,7 @@ func (f *FormerMemberFilter) warnOnce(name string) {
 	f.Event(event.RegistrySplit, what, "member", name)
 }
 
-// reject denies a vote or pre-vote request, and responds to any other request with err.
+// The function reject denies a vote or pre-vote request, and responds to any other request with err.
 func reject(rpc raft.RPC, err error) {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:

@@ -71,11 +71,12 @@ func (f *FilteringTransport) replicatesTo(id raft.ServerID, term uint64) bool {
 	return stillLeader && startup.IsMember(f.Raft.Members(), string(id))
 }
 
-// TimeoutNow implements raft.Transport. It gives up after one election timeout, because Raft refuses writes while it waits.
+// TimeoutNow implements raft.Transport. It gives up after one election timeout, because Raft refuses writes until this call
+// returns.
 func (f *FilteringTransport) TimeoutNow(
 	id raft.ServerID, target raft.ServerAddress, request *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse,
 ) error {
-	// The goroutine may outlive this call. The transport's own timeout ends it.
+	// The goroutine may outlive this call, but ends at the transport's own timeout.
 	result := make(chan error, 1)
 	go func() { result <- f.Transport.TimeoutNow(id, target, request, new(raft.TimeoutNowResponse)) }()
 

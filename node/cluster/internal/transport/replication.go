@@ -29,7 +29,7 @@ type ReplicationTracker struct {
 	streams map[raft.ServerID]*stream
 }
 
-// stream is the state of replication to one follower in one term.
+// A stream holds the state of replication to one follower in one term.
 type stream struct {
 	term            uint64
 	heartbeats      atomic.Uint64             // number of heartbeats that the follower has acknowledged
@@ -39,7 +39,7 @@ type stream struct {
 	lastErr         lifecycle.LastError       // result of the last append
 }
 
-// stream returns the stream to a follower in a term. For an outdated term it returns a throwaway value.
+// The method stream returns the state of replication to a follower in a term. For an outdated term it returns a throwaway value.
 func (r *ReplicationTracker) stream(id raft.ServerID, term uint64) *stream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
