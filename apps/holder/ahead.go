@@ -40,8 +40,8 @@ func (p *pending[T]) wait(ctx context.Context) (none T, _ error) {
 	}
 }
 
-// OpenPassportForRequest is like Open, but also prefetches the proofs and gate metadata that are needed to respond to the company's
-// request r. Call stop when the request has been handled, even after an error.
+// OpenPassportForRequest is like Open, but also prefetches the proofs and gate metadata that are needed to respond to the
+// company's request r. Call stop() when the request has been handled, even after an error.
 func (dev *Device) OpenPassportForRequest(ctx context.Context, r *grant.Request) (_ *Passport, stop func(), _ error) {
 	var running sync.WaitGroup
 	ctx, cancel := context.WithCancel(ctx)
@@ -113,7 +113,8 @@ func (ps *parties) beginProof(ctx context.Context, running *sync.WaitGroup, id r
 	ps.proving[id] = begin(running, func() (grant.Party, error) { return ps.prove(ctx, at, id) })
 }
 
-// awaitProof waits for the fetch that beginProof started, and consumes its result. If none was started, it calls prove.
+// awaitProof waits for the fetch that beginProof started, and consumes its result. If no fetch was started, awaitProof calls
+// prove().
 func (ps *parties) awaitProof(ctx context.Context, id registry.ID) (grant.Party, error) {
 	proof := ps.proving[id]
 	if proof == nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// deposits uploads new grants to their gates. It records each grant in unanswered/NAME.json before sending it, and keeps that
-// file until a command has reported the result.
+// The deposits type uploads new grants to their gates. It records each grant in unanswered/NAME.json before sending the grant,
+// and keeps that file until a command has reported the result.
 //
 // If the gate's response is lost and the holder approves again, the same grant is resent. If the holder instead declines or makes
 // different choices, the grant is revoked.
@@ -128,8 +128,8 @@ func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 	return nil
 }
 
-// give deposits a newly signed grant, and returns it. If an equivalent grant is already live or in flight, give uses
-// that grant instead.
+// The give method deposits a newly signed grant, and returns it. If an equivalent grant is already live or in flight, the method
+// uses that grant instead.
 func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	want := &g.grant.Content
 	key := g.key

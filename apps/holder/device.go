@@ -185,8 +185,8 @@ func isLoss(err error) bool {
 }
 
 // cachedOperations is the fallback for a request that failed with the error "cause". If that error shows that the registry is
-// unavailable or has lost operations, it returns the operations in the cached proof of the record "id". For any other error, it
-// returns nil.
+// unavailable or has lost operations, the method returns the operations in the cached proof of the record "id". For any other
+// error, the method returns nil.
 func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {
@@ -223,14 +223,14 @@ func (dev *Device) operationsInCachedProof(id registry.ID) (all []registry.Accep
 	return all
 }
 
-// clocks compares this machine's clock with the registry's.
+// The clocks method compares this machine's clock with the registry's.
 func (dev *Device) clocks() skew.ClockComparison {
 	return skew.CompareClocks(dev.Wallet.Now(), dev.Client)
 }
 
-// now returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests, sign-ins, links
-// and grants. Use the local clock (Wallet.Now) for the age of proofs, and for the timestamps of operations and of the wallet's
-// own files.
+// The now method returns the time corrected for clock skew. Use it for timestamps that other parties set or check: requests,
+// sign-ins, links and grants. Use the local clock (Wallet.Now) for the age of proofs, and for the timestamps of operations and of
+// the wallet's own files.
 func (dev *Device) now() time.Time {
 	clocks := dev.clocks()
 	if dev.RevokeOnly && clocks.Server.Before(clocks.Local) { // a fast local clock must not make a live grant look expired

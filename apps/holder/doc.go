@@ -22,7 +22,7 @@
 // replaces another. An ending receipt is a gate's signed record that a grant
 // has ended. An upstream server is external storage behind a gate.
 //
-// The subpackages need no opened passport. lifecycle has the rules for a grant's status and its successors.
+// The subpackages need no opened passport. Package lifecycle has the rules for a grant's status and its successors.
 //
 // In addition to the files of wallet.Dir, the wallet directory has these. Each has a version (package walletdir).
 //

@@ -21,8 +21,8 @@ type StrandEditor struct {
 	successors *GrantReplacer
 }
 
-// EditStrand changes the classes, tags or visibility of a strand. The edit callback receives the strand from the latest record, so that
-// another device's recent changes are preserved.
+// EditStrand changes the classes, tags or visibility of a strand. The edit callback receives the strand from the latest record,
+// so that another device's recent changes are preserved.
 //
 // A grant keeps working if it covers all of the strand's new classes. A change of visibility ends the strand's open grants. If
 // such a grant also covers other strands, those strands stay open.

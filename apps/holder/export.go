@@ -143,7 +143,7 @@ func (ex *Exporter) begin(path string) (e *export, err error) {
 	return e, nil
 }
 
-// write fills and commits a copy. After an error, no file has changed.
+// The write method fills and commits a copy. If it fails, no file has changed.
 func (ex *Exporter) write(ctx context.Context, e *export, sources []source) (*ExportSummary, error) {
 	for _, from := range sources {
 		if err := ex.addStrand(ctx, e, from); err != nil {
@@ -234,7 +234,7 @@ func (ex *Exporter) addStrand(ctx context.Context, e *export, from source) error
 	return nil
 }
 
-// list returns the files in a vault folder, and the number of entries that the vault omitted because of unsupported
+// The list method returns the files in a vault folder, and the number of entries that the vault omitted because of unsupported
 // names.
 func (ex *Exporter) list(ctx context.Context, at registry.Strand,
 	s *copyfile.Strand) (place folder, files []vault.Item, omitted int, err error) {

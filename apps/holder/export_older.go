@@ -32,11 +32,11 @@ func (ex *Exporter) openOlder(path string) (*copyfile.Reader, error) {
 	return nil, invalid("%s exists and is not a readable copy of your passport, so it is not written over: name another file", path)
 }
 
-// commit moves the new copy to its final name. It preserves data that exists only in the older copy, unless the holder is known
-// to have deleted or overwritten that data. If a vault seems to have lost data, the older copy keeps its name, and commit sets
-// e.path to a new name.
+// The commit method moves the new copy to its final name. It preserves data that exists only in the older copy, unless the holder
+// is known to have deleted or overwritten that data. If a vault seems to have lost data, the older copy keeps its name, and the
+// method sets e.path to a new name.
 //
-// If e.optional is set, commit discards an incomplete copy that adds nothing to the older one.
+// If e.optional is set, the method discards an incomplete copy that adds nothing to the older one.
 func (ex *Exporter) commit(ctx context.Context, e *export) error {
 	var lack copyfile.MissingData
 	var replaced string // path of an archive with the files that only the older copy has

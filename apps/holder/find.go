@@ -37,15 +37,15 @@ func (gr *Grants) expiryUnconfirmed(g *Grant) bool {
 	return g.Status == string(grant.Expired) && g.held == lifecycle.Unknown && !timeKnown
 }
 
-// FindIncludingEnded is like Find, but includes a company's ended grants. Without searchWords, it returns all grants. It also queries
-// the holder's former vaults, since another device may have issued grants there.
+// FindIncludingEnded is like Find, but includes a company's ended grants. Without searchWords, it returns all grants. It also
+// queries the holder's former vaults, since another device may have issued grants there.
 func (gr *Grants) FindIncludingEnded(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.providers(), searchWords)
 }
 
-// FindIncludingEndedAtAllVaults is like History, but also returns an error if the vault of a former strand does not respond.
-// Callers need that error when they add up the holder's earnings, because the holder is still owed the money from grants at that
-// vault.
+// FindIncludingEndedAtAllVaults is like FindIncludingEnded, but also returns an error if the vault of a former strand does not
+// respond. Callers need that error when they add up the holder's earnings, because the holder is still owed the money from grants
+// at that vault.
 func (gr *Grants) FindIncludingEndedAtAllVaults(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	return gr.historyAt(ctx, gr.record.everyProvider(), searchWords)
 }

@@ -56,7 +56,7 @@ type Grant struct {
 	suffix     string // the extension of the grant's file. Empty means ".json".
 }
 
-// expired reports whether the grant is known to have expired.
+// The method expired reports whether the grant is known to have expired.
 func (g *Grant) expired(now time.Time) bool { return !g.opaque() && !now.Before(g.Expires) }
 
 // HasEnded reports whether the grant has ended permanently.
@@ -64,12 +64,12 @@ func (g *Grant) HasEnded() bool {
 	return g.end() != nil || lifecycle.IsFinalStatus(g.Status)
 }
 
-// revoked reports whether the holder or the company has ended the grant without a successor.
+// The method revoked reports whether the holder or the company has ended the grant without a successor.
 func (g *Grant) revoked() bool {
 	return g.dropped || g.unsettled() || g.end() != nil && g.end().Event != grant.EventReplaced
 }
 
-// unsettled reports whether the grant's revocation has started, but has no receipt yet.
+// The method unsettled reports whether the grant's revocation has started, but has no receipt yet.
 func (g *Grant) unsettled() bool { return g.revoking && g.end() == nil && !g.dropped }
 
 // checkReissuable returns an error if the grant must not be reissued, because its revocation has started or it is

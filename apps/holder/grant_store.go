@@ -93,8 +93,8 @@ func (st *grantStore) parse(text string) (*Grant, error) {
 	return nil, registry.Errorf(registry.BadSignature, "no key of your passport has signed grant %s", g.Name)
 }
 
-// open loads the grants from the wallet directory, if they are not loaded yet. Call it before using st.list, st.byName or
-// st.successors.
+// The open method loads the grants from the wallet directory, if they are not loaded yet. Call it before using st.list, st.byName
+// or st.successors.
 func (st *grantStore) open() error {
 	if st.opened {
 		return nil
@@ -136,8 +136,8 @@ func (st *grantStore) open() error {
 	return nil
 }
 
-// add records a new grant from a vault's listing. An opaque grant, of which only the ID is known, is not added to st.byName. Its
-// ID is unverified, and could shadow a grant at another vault.
+// The add method records a new grant from a vault's listing. An opaque grant, of which only the ID is known, is not added to
+// st.byName. Such a grant's ID is unverified, and could shadow a grant at another vault.
 func (st *grantStore) add(g *Grant) {
 	if g.opaque() {
 		st.list = append(st.list, g)

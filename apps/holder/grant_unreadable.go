@@ -105,8 +105,8 @@ func (st *grantStore) parseListed(provider registry.ID, held vault.Held) (_ *Gra
 	return g, true
 }
 
-// opaque reports whether the wallet knows only the grant's ID. That ID comes from a vault's listing and is unverified, so an
-// opaque grant is neither saved nor exported.
+// The method opaque reports whether the wallet knows only the grant's ID. That ID comes from a vault's listing and is unverified,
+// so an opaque grant is neither saved nor exported.
 func (g *Grant) opaque() bool { return g.unreadable && g.key == "" }
 
 // linkOpaque links the old grant to its opaque successor, if the old grant's ending receipt names one. The receipt is the only

@@ -29,7 +29,7 @@ type Grants struct {
 	latest    listing
 }
 
-// listing records which vault's grants were fetched, and when.
+// A listing records which vault's grants were fetched, and when.
 type listing struct {
 	provider registry.ID
 	at       time.Time
@@ -106,12 +106,12 @@ func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil
 }
 
-// all returns the grants in the store with their display fields set, oldest first.
+// The method "all" returns the grants in the store with their display fields set, oldest first.
 func (gr *Grants) all(ctx context.Context) []*Grant {
 	return gr.describe(ctx, slices.Clone(gr.store.list))
 }
 
-// at is like List, for one vault.
+// The method "at" is like List, but for one vault.
 func (gr *Grants) at(ctx context.Context, provider registry.ID) ([]*Grant, error) {
 	if err := gr.merge(ctx, provider); err != nil {
 		return nil, err
@@ -142,8 +142,8 @@ func onlyAt(provider registry.ID, grants []*Grant) []*Grant {
 	return slices.DeleteFunc(slices.Clone(grants), func(g *Grant) bool { return g.Provider != provider })
 }
 
-// merge fetches a vault's grant listing, and adds it to the store. If the wallet knows that a grant has ended but the vault lists
-// it as live, merge ends the grant again. It also completes unconfirmed revocations.
+// The merge method fetches a vault's grant listing, and adds the grants to the store. If the wallet knows that a grant has ended
+// but the vault lists it as live, the method ends the grant again. The method also completes unconfirmed revocations.
 func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	if err := gr.store.open(); err != nil {
 		return err

@@ -19,7 +19,8 @@ type formerFolders struct {
 	device *Device
 	record *record
 
-	// left lists the folders that this device moved away from by using an export. The device must still end their grants.
+	// The field "left" lists the folders that this device moved away from by using an export. The device must still end the
+	// grants on those folders.
 	left    []registry.Strand
 	arrived []registry.Strand // folders whose move the new gate lists as finished
 	undone  []registry.Strand // folders whose addition to the passport was undone by a recovery
@@ -33,7 +34,7 @@ type leftFile struct {
 
 func (fp *formerFolders) path() string { return walletdir.FilePath(fp.device.Wallet.Dir, "left.json") }
 
-// open loads left.json, and removes the folders that a recovery has put back in the passport.
+// The open method loads left.json, and removes the folders that a recovery has put back in the passport.
 func (fp *formerFolders) open() error {
 	fp.undone = fp.record.undoneStrands()
 
@@ -48,7 +49,7 @@ func (fp *formerFolders) open() error {
 	return nil
 }
 
-// leave records that a strand has left a folder, so that the folder's grants are ended later.
+// The leave method records that a strand has left a folder, so that the folder's grants are ended later.
 func (fp *formerFolders) leave(s registry.Strand) error {
 	noted := func(k registry.Strand) bool { return endOf(k) == endOf(s) }
 	if err := fp.open(); err != nil || slices.ContainsFunc(fp.left, noted) {
@@ -61,8 +62,8 @@ func (fp *formerFolders) leave(s registry.Strand) error {
 // toEnd reports whether this device must end a grant because the device has moved the grant's strands to another vault.
 func (fp *formerFolders) toEnd(g *Grant) bool { return fp.among(fp.left, g) }
 
-// behind reports whether a finished move or a recovery has taken all of a grant's strands away from the grant's vault. An honest
-// gate then denies all access under the grant.
+// The method "behind" reports whether a finished move or a recovery has taken all of a grant's strands away from the grant's
+// vault. An honest gate then denies all access under the grant.
 func (fp *formerFolders) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
 }
@@ -93,7 +94,7 @@ func (fp *formerFolders) among(places []registry.Strand, g *Grant) bool {
 	})
 }
 
-// mergeLeft fetches the grants from former vaults. These may be permanently gone, so a failure is only a warning.
+// mergeLeft fetches the grants from former vaults. These vaults may be permanently gone, so a failure is only a warning.
 func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	for _, provider := range providers {
 		brief, cancel := context.WithTimeout(ctx, formerVaultTimeout)

@@ -15,10 +15,11 @@ import (
 
 var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet")
 
-// CreateWalletAndPassport creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the saveSheet callback.
+// CreateWalletAndPassport creates the wallet's keys, a passport and a recovery key, and passes the recovery sheet to the
+// saveSheet callback.
 //
-// The recovery key exists only in memory. If CreateWalletAndPassport is interrupted before the callback returns, that key is lost, but the wallet's
-// rotation key is on disk. The next CreateWalletAndPassport then continues with the same passport, and gives it a new recovery key.
+// The recovery key exists only in memory. If the method is interrupted before the callback returns, that key is lost, but the
+// wallet's rotation key is on disk. The next call then continues with the same passport, and gives it a new recovery key.
 func (dev *Device) CreateWalletAndPassport(ctx context.Context, saveSheet func(sheet.Sheet) error) error {
 	if err := dev.mayInit(dev.Owner); err != nil {
 		return err

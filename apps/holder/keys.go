@@ -29,8 +29,8 @@ func (dev *Device) readKeys(n walletdir.DeviceKeyNames) (k keys, err error) {
 	return k, nil
 }
 
-// list adds the keys to record r, unless r already contains them. The "past" argument holds the operations that precede r. The
-// rotation key is added with the lowest rank.
+// The list method adds the keys to record r, unless r already contains them. The "past" argument holds the operations that
+// precede r. The rotation key is added with the lowest rank.
 func (k keys) list(r *registry.Record, past []registry.Accepted) error {
 	if rotation := k.rotation.Public().Multikey(); !r.Entitled(rotation) {
 		r.Rotation = append(r.Rotation, rotation)
@@ -72,8 +72,8 @@ func newKeys(dir wallet.Dir) (n walletdir.DeviceKeyNames, err error) {
 	return n, nil
 }
 
-// begin creates the keys for CreateWalletAndPassport or Recover, or reuses those of an interrupted attempt. The keys are written to disk before any
-// record lists them.
+// The begin method creates the keys for CreateWalletAndPassport or Recover, or reuses the keys of an interrupted attempt. The
+// keys are written to disk before any record lists them.
 func (dev *Device) begin(step string) (k keys, err error) {
 	if dev.Owner.Unfinished != step {
 		if dev.Owner.NewKeys, err = newKeys(dev.Wallet.Dir); err != nil {

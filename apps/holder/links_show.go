@@ -20,8 +20,8 @@ type IdentityLinkChoices struct {
 	Ask    bool     // prompt for each remaining optional claim
 }
 
-// show returns the attestations that a request asks for. Each discloses only the required claims and the optional
-// claims that the holder agreed to.
+// The show method returns the attestations that a request asks for. Each attestation discloses only the required claims and the
+// optional claims that the holder agreed to.
 func (ls *IdentityLinks) show(ctx context.Context, asked []grant.LinkAsk, showing IdentityLinkChoices) (texts []string, err error) {
 	for _, claim := range showing.Claims {
 		asks := func(l grant.LinkAsk) bool {

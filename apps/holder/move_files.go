@@ -18,8 +18,8 @@ type version struct {
 	SHA256 string `json:"sha256"`
 }
 
-// copier copies the source folder's files to the target folder. It overwrites or deletes a target file only if it knows that the
-// file is its own copy. If the target has a different file with the same name, copier keeps both files. "The swap" is the
+// A copier copies the source folder's files to the target folder. It overwrites or deletes a target file only if it knows that
+// the file is its own copy. If the target has a different file with the same name, the copier keeps both files. "The swap" is the
 // passport update that points the strand to the target.
 type copier struct {
 	device         *Device
@@ -27,9 +27,10 @@ type copier struct {
 	guard          func(context.Context) error // fails if another device has moved the strand
 
 	swapped    bool // the passport points to the target, so the holder's changes to the target must be kept
-	onlyCopies bool // true if only a move has written to the target. It applies before the swap.
-	unchanged  bool // true if the source has stayed frozen since the comparison. It applies after the swap.
-	// late is true if an earlier command did the swap. If a copy is missing, the holder may then have deleted it.
+	onlyCopies bool // before the swap: true if only a move has written to the target
+	unchanged  bool // after the swap: true if the source has stayed frozen since the comparison
+	// The field "late" is true if an earlier command did the swap. In that case, the holder may have deleted any copy that is
+	// missing.
 	late bool
 
 	copied map[string]version // the versions copied in this or an earlier attempt, by source file name
@@ -67,7 +68,7 @@ func (c *copier) errNotKept() error {
 		"It might treat upper and lower case in file names as the same: rename the file, or choose another vault", c.target.vault)
 }
 
-// list lists both folders, and returns the source's files.
+// The list method lists both folders, and returns the source's files.
 func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.have = nil
 	c.trash = nil
@@ -89,7 +90,7 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 		return nil, err
 	}
 
-	// Call guard after listing, so that a listing made after another device's swap is rejected.
+	// Call c.guard after listing, so that a listing made after another device's swap is rejected.
 	return files, c.guard(ctx)
 }
 
@@ -290,8 +291,8 @@ func vanished(err error) error {
 	return err
 }
 
-// digests returns a file's digests at the source and at the target. If the listed sizes differ, it reports different
-// digests.
+// The digests method returns a file's digests at the source and at the target. If the listed sizes differ, the returned digests
+// differ too.
 func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string, err error) {
 	if want, err = c.source.digest(ctx, f); err != nil {
 		return "", "", vanished(err)
@@ -319,7 +320,7 @@ func (c *copier) targetDigest(ctx context.Context, name string) (string, error) 
 	return sum, err
 }
 
-// copy copies a source file to the target under the given name, and records its version.
+// The copy method copies a source file to the target under the given name, and records the file's version.
 func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	sum, err := c.transfer(ctx, c.source, f, as)
 	if errors.Is(err, vault.Precondition) || err == nil && c.sent[as] == sum {
@@ -340,8 +341,8 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	return nil
 }
 
-// transfer copies a file from either folder to the target, and preserves its modification time. It overwrites a target file only
-// if that file was in the target's last listing.
+// The transfer method copies a file from either folder to the target, and preserves the file's modification time. It overwrites a
+// target file only if that file was in the target's last listing.
 func (c *copier) transfer(ctx context.Context, from folder, f vault.Item, as string) (sum string, err error) {
 	err = c.device.RetryOnTemporaryError(ctx, func() error {
 		answer, err := from.open(ctx, f)

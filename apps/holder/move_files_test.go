@@ -65,7 +65,8 @@ func (m moveFixture) remove(from folder, name string) {
 	rogue.Must(0, from.Delete(m.t.Context(), from.path, name))
 }
 
-// damage deletes a file's content from the gate's file storage, and runs the integrity check so that the gate notices the loss.
+// The damage method deletes a file's content from the gate's file storage, and runs the integrity check so that the gate notices
+// the loss.
 func (m moveFixture) damage(in folder, name string) {
 	response := rogue.Must(in.Get(m.t.Context(), in.path, name))
 	response.Body.Close()

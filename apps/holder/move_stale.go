@@ -56,11 +56,11 @@ func (c *copier) drop(ctx context.Context, name string) error {
 	return c.target.Delete(ctx, c.target.path, name)
 }
 
-// spare keeps a target file that the source no longer lists. The "there" argument is the target file's digest, and "versions"
-// lists the file's deleted versions at the source.
+// The spare method keeps a target file that the source no longer lists. The "there" argument is the target file's digest, and
+// "versions" lists the file's deleted versions at the source.
 //
-// The holder may have overwritten the file before deleting it, so spare updates the target file to the last deleted version. If
-// the source cannot provide that version, spare renames the target file, because it may be out of date.
+// The holder may have overwritten the file before deleting it, so the method updates the target file to the last deleted version.
+// If the source cannot provide that version, the target file may be out of date, and the method renames it.
 func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, versions []vault.Deleted) (changed bool, err error) {
 	unsure := hasNoTrash(c.source.Session)
 	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {

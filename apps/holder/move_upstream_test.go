@@ -103,7 +103,7 @@ func (u *faultyUpstream) list(w http.ResponseWriter, dir string, children []stri
 	_ = json.MarshalWrite(w, map[string]any{"contains": contains})
 }
 
-// repair stops injecting faults, and returns the stored files.
+// The repair method stops injecting faults, and returns the stored files.
 func (u *faultyUpstream) repair() map[string]string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -195,7 +195,7 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 	rogue.Must(old.Gate.AssignFolder(ctx, bob, "purchases", oldFolder))
 }
 
-// attempt runs the copy and delete steps of one move command.
+// The attempt method runs the copy and delete steps of one move command.
 func (m *move) attempt(ctx context.Context, o MoveOptions) error {
 	m.sent = nil
 	m.missed = nil

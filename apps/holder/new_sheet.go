@@ -44,7 +44,7 @@ type SheetReplacement struct {
 
 func (n *PendingRecoverySheet) multikey() jws.Multikey { return n.key.Public().Multikey() }
 
-// open reads the key of the saved sheet, or makes a new sheet in memory.
+// The open method reads the key of the saved sheet, or makes a new sheet in memory.
 func (n *PendingRecoverySheet) open(rec *record) (err error) {
 	passport := rec.device.Owner.Passport
 	if n.Saved == nil {
@@ -105,7 +105,7 @@ func (n *PendingRecoverySheet) refuse(reason string) error {
 	return advice.NewSheetFileUnusable.Wrap(invalid("%s %s", n.File, reason))
 }
 
-// replaces reports whether record r lists this sheet as its strongest key, and no longer lists the old key.
+// The method "replaces" reports whether record r lists this sheet as its strongest key, and no longer lists the old key.
 func (n *PendingRecoverySheet) replaces(old jws.Multikey, r *registry.Record) bool {
 	return r.Rotation[0] == n.multikey() && !r.Entitled(old)
 }
@@ -124,7 +124,7 @@ func (n *PendingRecoverySheet) keep(dev *Device) error {
 	return nil
 }
 
-// confirm checks that the passport lists the sheet's key, and tells the user whether the change is final.
+// The confirm method checks that the passport lists the sheet's key, and tells the user whether the change is final.
 func (n *PendingRecoverySheet) confirm(rec *record) (*SheetReplacement, error) {
 	history := rec.replay
 	if rec.current.Rotation[0] != n.multikey() {
@@ -136,8 +136,8 @@ func (n *PendingRecoverySheet) confirm(rec *record) (*SheetReplacement, error) {
 		return o.Operation.Record != nil && o.Operation.Record.Entitled(n.multikey())
 	})
 
-	// Compute the passport's FinalAt, but ignore the operations after the one that listed the sheet. Undoing them would not
-	// remove the sheet.
+	// Compute the passport's FinalAt, but ignore the operations after the one that listed the sheet. Undoing those later
+	// operations would not remove the sheet.
 	done := &SheetReplacement{File: n.File}
 	var stronger jws.Multikey
 	for _, s := range history.Lineage().Undoable(registry.MillisOf(rec.device.clocks().Server), history.Window()) {

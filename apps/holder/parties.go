@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// parties fetches and verifies the records of providers, companies and attestors, each at most once.
+// The parties type fetches and verifies the records of providers, companies and attestors, each at most once.
 type parties struct {
 	device    *Device
 	proved    map[registry.ID]grant.Party
@@ -141,8 +141,8 @@ type signersError struct{ error }
 
 func (e signersError) Unwrap() error { return e.error }
 
-// trust is Wallet.Trust with one fallback: an organisation in the holder's own country is verified with the same trust
-// file as the passport.
+// The trust method is like Wallet.Trust, with one fallback: an organisation in the holder's own country is verified with the same
+// trust file as the passport.
 func (ps *parties) trust(ctx context.Context, b *proof.Bundle) (wallet.Trusted, error) {
 	t, err := ps.device.Wallet.Trust(ctx, b)
 	if err == nil {

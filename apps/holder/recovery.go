@@ -38,7 +38,7 @@ type RecoverOptions struct {
 // ChangesToUndo is the holder's decision about which recent changes a recovery undoes.
 type ChangesToUndo struct {
 	From  registry.OpID // this change and all later ones are undone; "" keeps them all
-	Theft bool          // true if somebody else made the change From. All other devices then lose their keys.
+	Theft bool          // true if somebody else made the change that From identifies. All other devices then lose their keys.
 }
 
 // UndoableChange is an operation that the recovery key can undo.
@@ -94,7 +94,7 @@ func (dev *Device) Recover(ctx context.Context, options RecoverOptions) (*Passpo
 	return p, done, nil
 }
 
-// claim loads the record, and adds this wallet's new keys to it.
+// The claim method loads the record, and adds this wallet's new keys to it.
 func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverResult, err error) {
 	done.ID = r.Passport
 	if err := re.record.load(ctx); err != nil {
@@ -288,9 +288,9 @@ func changes(inv *walletdir.StrandInventory, able []registry.EffectiveOperation)
 	return list
 }
 
-// ReviewGrantsOfRemovedKeys handles the grants that a removed key has signed. If askHolder is true, the holder decides for each grant whether
-// to reissue it with the same expiry, or to revoke it. If askHolder is false, the grants stay disabled, since a thief may have
-// signed any of them. ReviewGrantsOfRemovedKeys returns the grants that have not ended.
+// ReviewGrantsOfRemovedKeys handles the grants that a removed key has signed. If askHolder is true, the holder decides for each
+// grant whether to reissue it with the same expiry, or to revoke it. If askHolder is false, the grants stay disabled, since a
+// thief may have signed any of them. The method returns the grants that have not ended.
 func (re *Recovery) ReviewGrantsOfRemovedKeys(ctx context.Context, askHolder bool) ([]*Grant, error) {
 	all, unreached := re.grants.List(ctx)
 	var left []*Grant

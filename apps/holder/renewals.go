@@ -27,7 +27,7 @@ func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant
 	}
 }
 
-// renewing reports whether a renewal of g is in flight. A renewal may reach the gate even after g has ended.
+// The method "renewing" reports whether a renewal of g is in flight. A renewal may reach the gate even after g has ended.
 func (st *grantStore) renewing(g *Grant) bool {
 	for range st.renewalsInFlight(g) {
 		return true
@@ -48,8 +48,8 @@ func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
 	return cancelled
 }
 
-// send uploads g as the successor of old. If an equivalent renewal is in flight, it resends that renewal instead. It returns the
-// grant that it sent, even on error.
+// The send method uploads g as the successor of the old grant. If an equivalent renewal is in flight, the method resends that
+// renewal instead. It returns the grant that it sent, even on error.
 func (su *GrantReplacer) send(ctx context.Context, old, g *Grant) (*Grant, error) {
 	if g.Provider != old.Provider { // a move tracks its own state, so no renewal is recorded
 		return g, su.grants.send(ctx, g)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// fill uploads the copy's files to the new folder. It repeats until a pass finds all files present with the right
+// The fill method uploads the copy's files to the new folder. It repeats until a pass finds all files present with the right
 // digests.
 func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
 	for stored := true; stored; {

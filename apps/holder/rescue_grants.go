@@ -119,7 +119,7 @@ func (rs *StrandRescuer) obstacle(g *Grant, moves []*move) string {
 	return ""
 }
 
-// carry issues successors for grants at the new provider, and returns them. It continues after a failure.
+// The carry method issues successors for grants at the new provider, and returns the successors. It continues after a failure.
 func (rs *StrandRescuer) carry(ctx context.Context, grants []*Grant, moves []*move,
 	to registry.ID) (successors []*Grant, failed error) {
 	for _, old := range grants {

@@ -32,7 +32,8 @@ func (dev *Device) RetryOnTemporaryError(ctx context.Context, sendRequest func()
 	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, sendRequest)
 }
 
-// retrying is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be replayed.
+// The type "retrying" is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be
+// replayed.
 type retrying struct {
 	next   http.RoundTripper
 	device *Device

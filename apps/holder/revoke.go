@@ -129,8 +129,8 @@ func endEach(grants []*Grant, end func(*Grant) error) (missing error) {
 	return missing
 }
 
-// end revokes a single grant, for revokeOne and revokeChain. If the gate does not respond, the revocation is completed when the
-// vault's grants are next listed.
+// The end method revokes a single grant, for revokeOne and revokeChain. If the gate does not respond, the revocation is completed
+// when the vault's grants are next listed.
 func (rv *GrantRevoker) end(ctx context.Context, g *Grant) error {
 	var err error
 	if g.end() == nil && !g.dropped || g.atGate() {
@@ -172,7 +172,7 @@ func IsRevokedWithoutReceipt(err error) bool {
 	return ok && refusal.Ended
 }
 
-// missingReceipt rewords an error that satisfies IsRevokedWithoutReceipt for the holder.
+// missingReceipt rewords an error for the holder. The error must satisfy IsRevokedWithoutReceipt.
 func missingReceipt(g *Grant, refusal error) error {
 	detail := fmt.Sprintf("the vault says that it has ended grant %s, and only its receipt is still missing: "+
 		"try again later to get the receipt", g.Name)

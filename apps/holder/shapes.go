@@ -21,12 +21,13 @@ var nouns = map[string][2]string{
 	"listening": {"play of music", "plays of music"}, "viewing": {"viewing", "viewings"},
 }
 
-// tally counts the records of one shape (record type) that a grant would expose.
+// A tally counts the records of one shape (record type) that a grant would expose.
 type tally struct {
 	records, bad int
 	unread       int    // the number of files that could not be read
 	first        string // the earliest month with a record
-	// appended holds the hashes of the appended records. They detect the duplicates that arise when a company retries an append.
+	// The map "appended" holds the hashes of the appended records. The hashes reveal the duplicates that arise when a company
+	// retries an append.
 	appended map[[sha256.Size]byte]bool
 }
 
@@ -55,7 +56,7 @@ func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Pe
 	return lines, ctx.Err()
 }
 
-// add counts the records in a file, and reports whether it could read the whole file. A corrupt file does not prevent
+// The add method counts the records in a file, and reports whether it could read the whole file. A corrupt file does not prevent
 // the grant.
 func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bool {
 	name, month, source, _ := grant.SplitFileName(file)
@@ -85,7 +86,7 @@ func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bo
 	return true
 }
 
-// repeats remembers an appended record, and reports whether it is a duplicate.
+// The method "repeats" remembers an appended record, and reports whether the record is a duplicate.
 func (t tally) repeats(record []byte) bool {
 	sum := sha256.Sum256(record)
 	seen := t.appended[sum]

@@ -16,9 +16,9 @@ import (
 const samePassport = "They learn your passport's identifier. " +
 	"All companies see the same one, so they can tell that you are one person."
 
-// covering returns the best live grant that covers a sign-in request, if any. It prefers a grant that needs no new decision (see
-// GrantIssuer.decided). Among equals, it takes the grant that expires last. It fails if the only candidates are at unreachable
-// vaults, because a new grant could then be a duplicate.
+// The method "covering" returns the best live grant that covers a sign-in request, if any. It prefers a grant that needs no new
+// decision (see GrantIssuer.decided). Among equals, it takes the grant that expires last. It fails if the only candidates are at
+// unreachable vaults, because a new grant could then be a duplicate.
 func (cs *GrantIssuer) covering(ctx context.Context, r *grant.Request, company grant.Party) (_ *Grant, found bool, _ error) {
 	if !r.SignIn || r.SignInAlone() {
 		return nil, false, nil
@@ -50,8 +50,8 @@ func (cs *GrantIssuer) covering(ctx context.Context, r *grant.Request, company g
 	return best, true, nil
 }
 
-// covers reports whether g covers a sign-in request, by the wallet's rules in FORMAT.md, "Sign-in". The caller checks
-// the company and the status.
+// The method "covers" reports whether g covers a sign-in request, by the wallet's rules in FORMAT.md, "Sign-in". The caller
+// checks the company and the status.
 func (cs *GrantIssuer) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 	now := cs.device.now()
 	asked := func(class string) bool { return slices.Contains(ask.Class, class) }

@@ -16,8 +16,8 @@ func (cs *GrantIssuer) originalGrant(g *Grant) *Grant {
 	return g
 }
 
-// decided reports whether the holder's approval of g already settles everything in the request "ask". That is the case if the
-// request adds no strands and no earlier months (FORMAT.md, "Sign-in").
+// The method "decided" reports whether the holder's approval of g already settles everything in the request "ask". That is the
+// case if the request adds no strands and no earlier months (FORMAT.md, "Sign-in").
 func (cs *GrantIssuer) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
@@ -28,7 +28,8 @@ func (cs *GrantIssuer) asksEarlier(g *Grant, ask grant.Ask) bool {
 	return len(ask.Shapes) > 0 && asked != nil && ask.Since < *asked
 }
 
-// added returns the requested strands, at any vault, with a data class that the holder did not have when approving g.
+// The method "added" returns the requested strands, at any vault, that have a new data class. A class is new if the holder did
+// not have it when approving g.
 func (cs *GrantIssuer) added(g *Grant, ask grant.Ask) []registry.Strand {
 	var decided []string
 	for _, d := range cs.record.strandsAt(cs.originalGrant(g).grant.Iat) {
@@ -41,7 +42,7 @@ func (cs *GrantIssuer) added(g *Grant, ask grant.Ask) []registry.Strand {
 	return cs.fitting(ask, func(s registry.Strand) bool { return slices.ContainsFunc(s.Class, isNew) })
 }
 
-// fitting returns the current strands that the request "ask" covers, and for which test() returns true.
+// The method "fitting" returns the current strands that the request "ask" covers, and for which test() returns true.
 func (cs *GrantIssuer) fitting(ask grant.Ask, test func(registry.Strand) bool) (strands []registry.Strand) {
 	for _, d := range cs.record.strands() {
 		if ask.Covers(d.Strand.Class) && test(d.Strand) {

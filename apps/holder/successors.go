@@ -112,7 +112,7 @@ func (su *GrantReplacer) deposit(ctx context.Context, old *Grant, provider regis
 	return g, nil
 }
 
-// moved returns the content of a grant's successor at the given provider and paths.
+// The method "moved" returns the content of a grant's successor at the given provider and paths.
 func (su *GrantReplacer) moved(ctx context.Context, old *Grant, provider registry.ID, paths []string) (c grant.Content, _ error) {
 	s, err := su.gates.session(ctx, provider)
 	if err != nil {
@@ -130,9 +130,9 @@ func (su *GrantReplacer) moved(ctx context.Context, old *Grant, provider registr
 	return c, err
 }
 
-// replace issues a successor of the old grant, with the content "want" (see lifecycle.NextReplacementStep). If a step fails after
-// the successor is live, the method returns both the successor and the error. If the error is errOvertaken, any uploaded
-// successor has been revoked.
+// The replace method issues a successor of the old grant, with the content "want" (see lifecycle.NextReplacementStep). If a step
+// fails after the successor is live, the method returns both the successor and the error. If the error is errOvertaken, any
+// uploaded successor has been revoked.
 func (su *GrantReplacer) replace(ctx context.Context, old *Grant, want grant.Content) (*Grant, error) {
 	there, err := su.grants.successorsAt(ctx, want.Aud, old)
 	if err != nil {

@@ -64,7 +64,7 @@ func (tr *Trash) List(ctx context.Context, strandID, namePrefix string) (list []
 	return list, unreachableErr
 }
 
-// at returns the restorable files and folders at one vault.
+// The method "at" returns the restorable files and folders at one vault.
 func (tr *Trash) at(ctx context.Context, provider registry.ID) (list []TrashItem, _ error) {
 	s, err := tr.gates.session(ctx, provider)
 	if err != nil {
@@ -109,7 +109,7 @@ type UndeleteSelection struct {
 	At      time.Time // restore each file to its version at this time
 }
 
-// single reports whether the selection asks for exactly one version.
+// The method "single" reports whether the selection asks for exactly one version.
 func (sel UndeleteSelection) single() bool {
 	return sel.Version != "" || sel.File != "" && sel.At.IsZero()
 }

@@ -61,7 +61,7 @@ type Collector struct {
 	busy map[registry.ID]bool // companies with a fetch in flight
 }
 
-// held is the cache entry for one company's valid offers. It is immutable.
+// The type "held" is the cache entry for one company's valid offers. It is immutable.
 type held struct {
 	Company
 	expires []time.Time // parallel to Company.Offers
@@ -82,7 +82,7 @@ func NewCollector(source CompanySource, refreshInterval time.Duration, metrics p
 	return c
 }
 
-// Run collects until ctx is done. It calls publish with each new ListResponse, one call at a time.
+// Run collects offers until ctx is done. It calls publish() with each new ListResponse, one call at a time.
 func (c *Collector) Run(ctx context.Context, publish func(ListResponse)) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -120,7 +120,7 @@ func wait[T any](ctx context.Context, event <-chan T) bool {
 	}
 }
 
-// follow polls the companies of one country until ctx is done, and then drops their offers.
+// The follow method polls the companies of one country until ctx is done, and then drops their offers.
 func (c *Collector) follow(ctx context.Context, country registry.Country) {
 	defer c.keepOnly(country, nil)
 	var work sync.WaitGroup

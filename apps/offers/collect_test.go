@@ -58,7 +58,7 @@ func offerLine(domain, id string, valid time.Duration) string {
 	return must(l.Sign(grant.Signer{ID: idOf(domain), KeyID: "sign-1", Key: key}, time.Now(), valid)).Text() + "\n"
 }
 
-// site handles the HTTP requests to one company's domain.
+// A site handles the HTTP requests to one company's domain.
 type site func(*http.Request) (status int, body io.Reader)
 
 func serving(status int, text string) site {

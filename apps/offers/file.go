@@ -60,8 +60,8 @@ func ReadFile(path string) (*File, error) {
 	return f, nil
 }
 
-// EditFile reads the file at path, calls edit, and writes the file back unless edit fails. It creates the file if it is missing.
-// A lock file in the same directory keeps other processes from editing at the same time.
+// EditFile reads the file at path, calls edit(), and writes the file back unless edit() fails. It creates the file if it is
+// missing. A lock file in the same directory keeps other processes from editing at the same time.
 func EditFile(path string, edit func(*File) error) (*File, error) {
 	unlock, err := lockedfile.MutexAt(path + ".lock").Lock()
 	if err != nil {

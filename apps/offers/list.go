@@ -1,6 +1,6 @@
 // Package offers delivers companies' offers to holders. FetchOffersFile downloads one company's offers. A Collector gathers all
-// companies' offers into a ListResponse, which the wallet host serves. Rank matches a ListResponse against the holder's tags and wishes, on the
-// holder's own machine. Start reading at list.go.
+// companies' offers into a ListResponse, which the wallet host serves. Rank matches the listed offers against the holder's tags
+// and wishes, on the holder's own machine. Start reading at list.go.
 package offers
 
 import (
@@ -38,7 +38,7 @@ type Company struct {
 	Offers         []string                 `json:"offers"` // in the order of the company's file
 }
 
-// ListedOffer is an offer from a ListResponse. Its signature is unverified until Check is called.
+// ListedOffer is an offer from a ListResponse. Its signature is unverified until Verify is called.
 type ListedOffer struct {
 	*grant.Offer
 	Party *grant.Party // the offering company, as reported by the wallet host
@@ -47,8 +47,8 @@ type ListedOffer struct {
 // Verify verifies the offer against the company record that came with the ListResponse.
 func (l ListedOffer) Verify(now time.Time) error { return l.Offer.Check(*l.Party, now) }
 
-// ParseListResponse returns the well-formed, unexpired offers in a ListResponse. It silently skips malformed offers, since they may use a later
-// release's format. The error's kind is Invalid.
+// ParseListResponse returns the well-formed, unexpired offers in a ListResponse. It silently skips malformed offers, since they
+// may use a later release's format. The error's kind is Invalid.
 func ParseListResponse(body []byte, now time.Time) (offers []ListedOffer, _ error) {
 	var list ListResponse
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {

@@ -65,8 +65,8 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 	return companies, slices.MinFunc(ends, time.Time.Compare)
 }
 
-// limited builds a ListResponse within the given limits on offers and bytes. It picks offers round-robin across companies, so the
-// companies with the most offers are trimmed first.
+// The function "limited" builds a ListResponse within the given limits on offers and bytes. It picks offers round-robin across
+// companies, so the companies with the most offers are trimmed first.
 func limited(companies []Company, most, bytes int) ListResponse {
 	list := ListResponse{V: 1}
 	taken := make([]int, len(companies))

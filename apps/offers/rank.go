@@ -104,8 +104,8 @@ var fillers = strings.Fields(`a an and for i in like my need new of on or some t
 	brauche das dem den der die ein eine einen einem fur ich im mein meine meinen mit mochte neue neuen neuer neues oder
 	suche und von zu`)
 
-// ExtractKeywords returns the words of text that are used for matching. It lower-cases them, strips accents and a plural "s", and drops
-// stop words.
+// ExtractKeywords returns the words of a text that are used for matching. It lower-cases them, strips accents and a plural "s",
+// and drops stop words.
 func ExtractKeywords(text string) (words []string) {
 	plain := strings.Map(func(c rune) rune {
 		if unicode.IsMark(c) || c == '\'' || c == '’' {

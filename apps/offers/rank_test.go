@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Keywords splits a text into search words. Rank matches offers against a holder's wishes and tags, and sorts the offers. The
-// vectors list the offers in the expected order. apps/webwallet/test/offers.mjs runs the same vectors against the JavaScript
+// ExtractKeywords splits a text into search words. Rank matches offers against a holder's wishes and tags, and sorts the offers.
+// The vectors list the offers in the expected order. apps/webwallet/test/offers.mjs runs the same vectors against the JavaScript
 // client.
 func TestOfferRankingMatchesTestVectors(t *testing.T) {
 	var vectors struct {
@@ -24,7 +24,8 @@ func TestOfferRankingMatchesTestVectors(t *testing.T) {
 			Wishes []Wish
 			Offers []struct {
 				ID, Title string
-				// Tags lists the offer's tags. Wishes and Hers list the holder's wishes and tags that should match the offer.
+				// The field Tags lists the offer's tags. The fields Wishes and Hers list the holder's wishes and tags that should
+				// match the offer.
 				Tags, Wishes, Hers []string
 				Life               registry.Days
 				Gives              *grant.Consideration

@@ -129,7 +129,7 @@ func (p *proved) checks() readiness.CheckList {
 	return append(parts.Checks(), readiness.Fail.Check("key"))
 }
 
-// run waits until the signing key is verified, then opens the application and runs it until ctx is done.
+// The run method waits until the signing key is verified. It then opens the application, and runs it until ctx is done.
 func (p *proved) run(ctx context.Context, s *Server) error {
 	for pause := 20 * time.Millisecond; !p.proveKey(ctx, s); pause = min(2*pause, time.Second) {
 		if !timeutil.Sleep(ctx, pause) {

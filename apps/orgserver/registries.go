@@ -35,7 +35,7 @@ type TrustedRegistries struct {
 	damaged atomic.Pointer[error] // the result of the last checkCache
 }
 
-// open sets up the cache, Trust and the root zone follower. The caller must hold the lock on the data directory.
+// The open method sets up the cache, r.Trust and the root zone follower. The caller must hold the lock on the data directory.
 func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log *slog.Logger) (err error) {
 	r.cache = resolver.Dir(filepath.Join(data, resolverDir))
 	r.damaged.Store(new(error))
@@ -57,8 +57,8 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 	return nil
 }
 
-// checks returns the readiness checks for the cache, the trust file and the root zone. The "fault" argument is the readiness
-// level to report for a damaged cache (see server.Parts.FaultLevel).
+// The checks method returns the readiness checks for the cache, the trust file and the root zone. The "fault" argument is the
+// readiness level to report for a damaged cache (see server.Parts.FaultLevel).
 func (r *TrustedRegistries) checks(fault readiness.Severity) readiness.CheckList {
 	list := readiness.CheckList{
 		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),

@@ -96,7 +96,8 @@ func (s *Server) Open(ctx context.Context, openApp OpenAppFunc) (*server.Parts, 
 	return &parts, nil
 }
 
-// watch logs each change in readiness until ctx is done. It calls AnnounceReady each time that the server becomes ready.
+// The watch method logs each change in readiness until ctx is done. It calls AnnounceReady each time that the server becomes
+// ready.
 func (s *Server) watch(ctx context.Context) {
 	said := ""
 	ready := false

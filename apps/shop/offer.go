@@ -15,7 +15,7 @@ import (
 // OfferID is the ID of the shop's offer. Anyone can accept it in a wallet without visiting the shop.
 const OfferID = "beans"
 
-// survey serves the shop's offer, and handles the grants of customers who accept it.
+// The survey type serves the shop's offer, and handles the grants of customers who accept the offer.
 type survey struct {
 	shop   *Shop
 	offers *company.Offers
@@ -25,7 +25,7 @@ type survey struct {
 	members map[registry.ID]bool
 }
 
-// offer publishes the shop's offer, and registers the offer's routes on mux.
+// The offer method publishes the shop's offer, and registers the offer's routes on mux.
 func (s *Shop) offer(mux *http.ServeMux) {
 	offers, err := s.Company.Publish(grant.Listing{
 		ID: OfferID, Title: "Pick our coffee", Tags: []string{"coffee", "kaffee", "groceries"},
@@ -44,8 +44,8 @@ func (s *Shop) offer(mux *http.ServeMux) {
 	mux.HandleFunc("GET /accepted", v.accepted)
 }
 
-// accepted handles the wallet's response. Anyone can send the response's URL to another person, so the visitor may not be the
-// holder. This handler therefore neither reads nor sets the cookie, and shows nothing from the vault.
+// The method "accepted" handles the wallet's response. Anyone can send the response's URL to another person, so the visitor may
+// not be the holder. This handler therefore neither reads nor sets the cookie, and shows nothing from the vault.
 func (v *survey) accepted(w http.ResponseWriter, r *http.Request) {
 	access, offer, err := v.offers.Accept(r.Context(), r.URL.Query())
 	if err == nil {

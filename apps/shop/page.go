@@ -51,7 +51,7 @@ const (
 
 const unknownProduct grant.Reason = "unknown-product"
 
-// messages maps the most common error reasons to explanations for the customer.
+// The map "messages" translates the most common error reasons into explanations for the customer.
 var messages = map[grant.Reason]string{
 	company.OfferEnded:  "That offer has ended, so we have read nothing for it. You can stop sharing in your wallet.",
 	company.Denied:      "You declined our request, so it gave us no access to your data.",

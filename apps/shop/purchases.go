@@ -54,8 +54,8 @@ func readVault(ctx context.Context, access *company.Access) (p Page, err error) 
 	return p, nil
 }
 
-// add puts a file's records on the page. The "own" argument is true if the shop signed the file. A record's "seller" field cannot
-// prove who signed the file, because anyone can write the shop's name in that field.
+// The add method puts a file's records on the page. The "own" argument is true if the shop signed the file. A record's "seller"
+// field cannot prove who signed the file, because anyone can write the shop's name in that field.
 func (p *Page) add(file *company.RecordFile, own bool) {
 	p.Incomplete = p.Incomplete || file.Bad > 0
 	for _, record := range file.Records {

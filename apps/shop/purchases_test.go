@@ -83,7 +83,7 @@ func (c *customer) visit(method, address string, want ...string) *httptest.Respo
 	return answer
 }
 
-// request visits route, and returns the grant request from the shop's redirect to the wallet.
+// The request method visits the route, and returns the grant request from the shop's redirect to the wallet.
 func (c *customer) request(route string) *grant.Request {
 	return rogue.Must(grant.ParseLink(c.visit("GET", route).Header().Get("Location")))
 }

@@ -90,8 +90,8 @@ func (s *Shop) Handler() http.Handler {
 	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// fail shows an error page. It also ends the session if a device has been removed from the passport. That can be the device that
-// signed in, or the device that signed the grant.
+// The fail method shows an error page. It also ends the session if a device has been removed from the passport. That can be the
+// device that signed in, or the device that signed the grant.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)
@@ -159,7 +159,7 @@ func (s *Shop) purchasesAsk() grant.Ask {
 	}
 }
 
-// ask signs a request, keeps it in a new session, and sends the browser to the wallet.
+// The ask method signs a request, keeps it in a new session, and sends the browser to the wallet.
 func (s *Shop) ask(w http.ResponseWriter, r *http.Request, ask grant.Ask) error {
 	request, err := s.Company.Request(r.Context(), ask, time.Hour)
 	if err != nil {
@@ -184,7 +184,7 @@ func (s *Shop) sendToWallet(w http.ResponseWriter, cookie string, request *grant
 	fmt.Fprintln(w, link) // for customers who approve with "dcann grant approve"
 }
 
-// back handles the wallet's response. It removes the request from the session, so the response cannot be replayed.
+// The method "back" handles the wallet's response. It removes the request from the session, so the response cannot be replayed.
 func (s *Shop) back(w http.ResponseWriter, r *http.Request) error {
 	if id, v := s.visitOf(r); v.request != nil {
 		access, err := s.verify(r.Context(), v.request, r.URL.Query())
@@ -223,8 +223,8 @@ func (s *Shop) accessOf(r *http.Request) *company.Access {
 	return v.access
 }
 
-// read builds the page from the customer's vault on every request, so the data disappears as soon
-// as the grant is revoked.
+// The read method builds the page from the customer's vault on every request, so the data disappears as soon as the grant is
+// revoked.
 func (s *Shop) read(w http.ResponseWriter, r *http.Request) error {
 	access := s.accessOf(r)
 	if access == nil {
@@ -276,7 +276,7 @@ func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {
 	return cookie.Value, s.visits[cookie.Value]
 }
 
-// keep stores a session. If there are already maxVisits sessions, it evicts an arbitrary one.
+// The keep method stores a session. If there are already maxVisits sessions, it evicts an arbitrary one.
 func (s *Shop) keep(id string, v visit) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -50,8 +50,8 @@ const MaxKeyLength = 2048
 // Rows is an ordered, transactional key-value store for small values. Its methods are not reentrant: a callback must not call
 // them.
 type Rows interface {
-	// View runs fn with read-only access. If an Update on any gate returned before View was called, fn sees its writes. fn sees
-	// only durable writes. The reads of one View need not come from one snapshot.
+	// View runs fn with read-only access. The callback sees the writes of every Update, on any gate, that returned before View
+	// was called. It sees only durable writes. The reads of one View need not come from one snapshot.
 	View(ctx context.Context, fn func(Reader) error) error
 	// Update runs fn once. The writes of fn are atomic, and are durable when Update returns. Other Updates may have to wait for
 	// fn, so keep it short.
@@ -64,8 +64,8 @@ type Rows interface {
 	Close() error
 }
 
-// ReconnectingStore is implemented by a Rows that uses a database server. After a failover or a restore, that server may lack committed
-// writes.
+// ReconnectingStore is implemented by a Rows that uses a database server. After a failover or a restore, that server may lack
+// committed writes.
 type ReconnectingStore interface {
 	// Generation returns a counter that increases whenever the database server may have changed, so that the gate can check for
 	// lost writes. The counter increases with each new connection, and when a different server responds behind a connection
@@ -77,7 +77,8 @@ type ReconnectingStore interface {
 // SingleProcessStore is implemented by a Rows that only one process can open at a time, so no other gate can share it.
 type SingleProcessStore interface{ Exclusive() }
 
-// DeletedValueWiper is implemented by a Rows whose file retains deleted and replaced values until Wipe overwrites them.
+// DeletedValueWiper is implemented by a Rows whose file retains deleted and replaced values until WipeDeletedValues overwrites
+// them.
 type DeletedValueWiper interface {
 	WipeDeletedValues(ctx context.Context) error
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// slowBrowser is a ResponseWriter for a client that reads nothing until resume is closed. As in net/http, only a write larger
-// than the 4 KiB buffer blocks.
+// slowBrowser is a ResponseWriter for a client that reads nothing until the "resume" channel is closed. As in net/http, only a
+// write larger than the 4 KiB buffer blocks.
 type slowBrowser struct {
 	httptest.ResponseRecorder
 	settled func() // called once the response is complete or blocked

@@ -55,7 +55,7 @@ type country struct {
 	Registries []string         `json:"registries"`
 }
 
-// facts serves the list of countries, and the current time, which lets the page detect a wrong clock.
+// The facts method serves the list of countries and the current time. The time lets the page detect a wrong clock.
 func (h *Server) facts(w http.ResponseWriter, r *http.Request) error {
 	all := h.resolver.Countries(r.Context())
 	h.attestors.prefetch(all) // every visit starts here, so begin the slow attestor scan early

@@ -57,7 +57,7 @@ func newHost(t *testing.T, name string, countries ...string) *Server {
 	return h
 }
 
-// get sends a GET request to the host. header alternates between header names and values.
+// The get function sends a GET request to the host. The "header" argument alternates between header names and values.
 func get(h *Server, url string, header ...string) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(http.MethodGet, "http://"+url, nil)
 	answer := httptest.NewRecorder()

@@ -19,7 +19,7 @@ import (
 // get the previous list.
 const (
 	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
-	keptPerScan  = 10               // multiplied by a scan's duration, gives the time that its complete list is cached
+	keptPerScan  = 10               // a complete list is cached for this multiple of its scan's duration
 	listWait     = 4 * time.Second  // how long requests wait for a scan, measured from the first request
 	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // a list older than this is not served
@@ -35,7 +35,7 @@ const (
 
 // providerLists caches the list of vault providers, or of attestors, for each country. It is safe for concurrent use.
 type providerLists struct {
-	// list fetches a country's providers. It may return a partial list together with an error.
+	// The "list" callback fetches a country's providers. It may return a partial list together with an error.
 	list func(context.Context, resolverserver.ServedCountry) ([]provider, error)
 	// prove looks up one organisation, and returns its current list entry. It returns false if the verified record does not
 	// qualify for the list.
@@ -68,7 +68,7 @@ type countryList struct {
 
 func (l *countryList) age() time.Duration { return timeutil.Since(l.began) }
 
-// of returns a country's list, and whether the list is complete. It waits for a scan for at most listWait.
+// The method "of" returns a country's list, and whether the list is complete. It waits for a scan for at most listWait.
 func (p *providerLists) of(c resolverserver.ServedCountry) (_ []provider, complete bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,7 +138,7 @@ func (p *providerLists) listOf(code registry.Country) *countryList {
 	return p.countries[code]
 }
 
-// start starts a scan, unless one is running. The caller holds mu.
+// The start method begins a scan, unless one is running. The caller holds mu.
 func (p *providerLists) start(c resolverserver.ServedCountry, l *countryList) {
 	if p.closed || l.done != nil {
 		return
@@ -162,7 +162,7 @@ func (p *providerLists) start(c resolverserver.ServedCountry, l *countryList) {
 	})
 }
 
-// finish stores the result of a scan, and decides when the next one is due.
+// The finish method stores the result of a scan, and decides when the next scan is due.
 func (l *countryList) finish(providers []provider, ok bool, began time.Time) {
 	took := time.Since(began)
 	next := countryList{providers: providers, ok: ok, began: began, took: took, complete: providers,

@@ -45,7 +45,7 @@ func (w patientWriter) Write(p []byte) (int, error) {
 	return w.ResponseWriter.Write(p)
 }
 
-// companies implements offers.CompanySource.
+// The companies type implements offers.CompanySource.
 type companies struct {
 	host           *Server
 	guarded, local http.RoundTripper

@@ -21,7 +21,7 @@ type provider struct {
 	Domain   string           `json:"domain,omitzero"`
 	Endpoint string           `json:"endpoint,omitzero"`
 
-	Suggested bool `json:"suggested,omitzero"` // true for Host.SuggestedVault
+	Suggested bool `json:"suggested,omitzero"` // true for Server.SuggestedVault
 }
 
 // providerOf returns the fields of a verified record that the page needs.

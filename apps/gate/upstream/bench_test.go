@@ -32,7 +32,7 @@ func BenchmarkForward(b *testing.B) {
 	}
 }
 
-// read downloads url from parallel clients.
+// The read function downloads the URL with parallel clients.
 func read(b *testing.B, url string, size int) {
 	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 256}}
 	b.SetBytes(int64(size))

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// upload is the body of a request to the upstream. It wraps the body of the client's request to the gate.
+// The upload type is the body of a request to the upstream. It wraps the body of the client's request to the gate.
 //
 // If the upstream responds early, the HTTP transport may keep reading the body after the gate's handler has returned. Package
 // net/http forbids such reads, so upload.end makes them fail.
@@ -31,7 +31,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// end makes further reads fail. It returns the error from reading the client's body, if any.
+// The end method makes further reads fail. It returns the error from reading the client's body, if any.
 func (u *upload) end() error {
 	u.mu.Lock()
 	defer u.mu.Unlock()

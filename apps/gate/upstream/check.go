@@ -14,8 +14,8 @@ import (
 // This file implements "dcann gate check". It runs the contract tests (contract.go), and then probes the upstream for quirks that
 // the gate must work around.
 
-// RunCompatibilityChecks tests the upstream in a scratch folder below its root, and then removes that folder. The tests stop at the first
-// CheckResult with an error.
+// RunCompatibilityChecks tests the upstream in a scratch folder below the upstream's root, and then removes the scratch folder.
+// The tests stop at the first CheckResult with an error.
 func (v *Client) RunCompatibilityChecks(ctx context.Context) []CheckResult {
 	if err := v.Ping(ctx); err != nil {
 		err = folder{Client: v}.failure("PROPFIND and HEAD", "", "405 and 200, or WebDAV's 207", err)

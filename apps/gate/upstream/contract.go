@@ -25,8 +25,8 @@ var (
 	ErrNoScratch = errors.New("the upstream refuses the files of the gate's test")
 )
 
-// These test files have portable names, since a server may reject or change unusual names. Client.RunCompatibilityChecks tests unusual names
-// separately.
+// These test files have portable names, since a server may reject or change unusual names. Client.RunCompatibilityChecks tests
+// unusual names separately.
 const (
 	// keptFile is never deleted by a test. Its name shares a prefix with the subfolder "sub/".
 	keptFile    = "sub.txt"
@@ -41,9 +41,9 @@ const (
 	FullPagingFiles  = 1001
 )
 
-// FileCountForPagingTest returns how many files the paging test must create to show that dir is listed completely. The quick form of
-// the test shows that a server can list QuickPagingFiles entries without truncation. The quick form is enough if dir's tree has
-// fewer entries than that.
+// FileCountForPagingTest returns how many files the paging test must create to show that dir is listed completely. The quick form
+// of the test shows that a server can list QuickPagingFiles entries without truncation. The quick form is enough if dir's tree
+// has fewer entries than that.
 func (v *Client) FileCountForPagingTest(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0
@@ -259,7 +259,7 @@ func (t *trial) checkPaging(ctx context.Context, files int) (string, error) {
 
 const notTested = "not tested, because it lists no folders"
 
-// put writes a file with a single request.
+// The put method writes a file with a single request.
 func (t *trial) put(ctx context.Context, name, content string) error {
 	status, err := t.status(ctx, putRequest(t.dir+name, "", strings.NewReader(content), int64(len(content))))
 	if err == nil && !succeeded(status) {

@@ -15,8 +15,8 @@ func (v *Client) HasEntryWithExactName(ctx context.Context, dir, name string) (b
 	return v.NewExistenceCache().has(ctx, dir, name)
 }
 
-// ExistenceCache looks up many names, and checks or lists each shared parent folder only once. It caches errors too, and does not see
-// later changes, so use it for one batch with one context. It is safe for concurrent use.
+// ExistenceCache looks up many names, and checks or lists each shared parent folder only once. It caches errors too, and does not
+// see later changes, so use it for one batch with one context. It is safe for concurrent use.
 type ExistenceCache struct {
 	vault    *Client
 	opened   memo[folder]
@@ -74,7 +74,7 @@ func (x *ExistenceCache) list(ctx context.Context, dir string) ([]Item, error) {
 	return x.listings.get(dir, func() ([]Item, error) { return x.vault.list(ctx, dir) })
 }
 
-// memo computes the result for each key once. Concurrent callers wait for the first.
+// A memo computes the result for each key once. Concurrent callers wait for the first caller's result.
 type memo[T any] struct{ results sync.Map }
 
 func (m *memo[T]) get(key string, compute func() (T, error)) (T, error) {

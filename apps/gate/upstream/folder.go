@@ -12,16 +12,16 @@ import (
 
 // This file finds out what exists at the upstream, and creates folders. It works with and without WebDAV.
 
-// folder represents a folder at the upstream during one operation. The upstream is the storage server behind the gate. The folder
-// is usually the top folder of one holder's strand.
+// The folder type represents a folder at the upstream during one operation. The upstream is the storage server behind the gate.
+// The folder is usually the top folder of one holder's strand.
 type folder struct {
 	*Client
 	dir string // ends in a slash, or is empty for the root
 	dav bool   // the server supports WebDAV's PROPFIND
 }
 
-// open returns the folder dir, and detects whether the server speaks WebDAV. If "create" is true, open creates a missing folder,
-// but never the root.
+// The open method returns the folder dir, and detects whether the server speaks WebDAV. If "create" is true, the method creates a
+// missing folder, but never the root.
 func (v *Client) open(ctx context.Context, dir string, create bool) (folder, error) {
 	f := folder{Client: v, dir: dir}
 	status, err := v.status(ctx, propfindRequest(dir))

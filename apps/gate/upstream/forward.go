@@ -93,7 +93,7 @@ func (v *Client) statusForClient(ctx context.Context, r request, status int) (in
 	return status, nil
 }
 
-// stream copies a successful response to w.
+// The stream function copies a successful response to w.
 func stream(w http.ResponseWriter, resp *http.Response) error {
 	buf := buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buf)

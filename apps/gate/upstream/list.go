@@ -130,7 +130,7 @@ func (v *Client) HasFiles(ctx context.Context, dir string) (bool, error) {
 	return false, nil
 }
 
-// list is like ListIncludingInvalidNames, but includes the gate's scratch files.
+// The list method is like ListIncludingInvalidNames, but includes the gate's scratch files.
 func (v *Client) list(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.listExisting(ctx, dir)
 	if err == errNoFolder {
@@ -139,7 +139,7 @@ func (v *Client) list(ctx context.Context, dir string) ([]Item, error) {
 	return items, err
 }
 
-// listExisting is like list, but returns errNoFolder for a folder that does not exist.
+// listExisting is like Client.list, but returns errNoFolder for a folder that does not exist.
 func (v *Client) listExisting(ctx context.Context, dir string) ([]Item, error) {
 	resp, err := v.send(ctx, request{
 		method: "PROPFIND", path: dir, header: http.Header{"Depth": {"1"}, "Content-Type": {"application/xml"}},

@@ -41,7 +41,7 @@ func isPortable(name string) bool {
 // addressNames matches e-mail addresses, which many servers use as the names of account folders.
 var addressNames = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+-]*@[A-Za-z0-9.-]*[A-Za-z0-9]$`)
 
-// fold normalises a name, so that names which some server treats as the same become equal.
+// The fold function normalises a name. If any server treats two names as the same, their normalised forms are equal.
 func fold(name string) string { return strings.ToLower(norm.NFC.String(strings.TrimRight(name, ". "))) }
 
 func swapCase(c rune) rune {
@@ -57,9 +57,10 @@ func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }
 
-// refusesName reports whether an error status means that the server rejects an unusual name in dir. Most 4xx statuses do. Solid
-// returns 401 or 500 if a name is too long for the file system, but those statuses can also mean a real failure. So refusesName
-// then writes a file with a portable name. If that write succeeds, the unusual name was at fault.
+// refusesName reports whether an error status means that the server rejects an unusual name in dir. Most 4xx statuses have that
+// meaning. Solid returns 401 or 500 if a name is too long for the file system, but those two statuses can also mean a real
+// failure. To tell the cases apart, refusesName writes a file with a portable name. If that write succeeds, the unusual name was
+// at fault.
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()
@@ -77,8 +78,8 @@ type lookup struct {
 	unlisted string   // a segment that exists but is missing from its parent folder's listing
 }
 
-// find looks up a file name, one segment at a time. It returns a Conflict error if the name belongs to a folder, has a file as a
-// parent, or matches an entry that is spelled differently.
+// The find method looks up a file name, one segment at a time. It returns a Conflict error if the name belongs to a folder, has a
+// file as a parent, or matches an entry that is spelled differently.
 func (f folder) find(ctx context.Context, name string) (at lookup, _ error) {
 	dir := f.dir
 	parts := strings.Split(name, "/")

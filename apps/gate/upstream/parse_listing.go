@@ -72,7 +72,7 @@ func parseContainer(r io.Reader) ([]entry, error) {
 	return entries, nil
 }
 
-// graph collects what a JSON-LD document says about a container's children.
+// A graph collects what a JSON-LD document says about a container's children.
 type graph struct {
 	contained []string        // the @id of each child
 	items     map[string]Item // keyed by @id. Several JSON objects may have the same @id.

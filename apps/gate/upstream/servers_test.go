@@ -42,14 +42,14 @@ func withCredential(t *testing.T, credential string) Options {
 	return Options{AuthorizationFile: path}
 }
 
-// put stores a text file of unknown size.
+// The put function stores a text file of unknown size.
 func put(t *testing.T, v *Client, path string, body io.Reader) error {
 	dir := parent(path)
 	_, _, err := v.Put(t.Context(), dir, path[len(dir):], Upload{Body: body, Size: -1, Type: "text/plain"})
 	return err
 }
 
-// forward sends a request through v.Forward. headers alternates names and values.
+// The forward function sends a request through v.ProxyRead. The "headers" argument alternates names and values.
 func forward(v *Client, method, path, body string, headers ...string) (*httptest.ResponseRecorder, error) {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequest(method, "/ignored?query=1", strings.NewReader(body))
@@ -127,7 +127,7 @@ func TestListingHidesScratchFilesAndRemovesOldOnes(t *testing.T) {
 
 // checkAllOperations exercises the operations that a gate performs on an upstream.
 func checkAllOperations(t *testing.T, v *Client) {
-	// list asserts that a folder contains exactly the given items, each as "NAME SIZE".
+	// The list function asserts that a folder contains exactly the given items, each as "NAME SIZE".
 	list := func(dir string, want ...string) {
 		t.Helper()
 		items, err := v.List(t.Context(), dir)

@@ -12,8 +12,8 @@ import (
 // inMemory is the size up to which an upload is buffered in memory.
 const inMemory = 64 << 10
 
-// spool reads body to its end, and returns a copy with its size. A large copy is a temporary file in dir, which Close
-// removes.
+// The spool function reads the body to its end, and returns a copy and its size. A large copy is stored in a temporary file in
+// dir. Closing the copy removes that file.
 func spool(dir string, body io.Reader) (io.ReadCloser, int64, error) {
 	var head bytes.Buffer
 	size, err := io.CopyN(&head, body, inMemory+1)

@@ -25,14 +25,14 @@ type CheckResult struct {
 	Err   error  // if set, the gate cannot work with this upstream
 }
 
-// test is one named test of an upstream. Its run function returns a description of the quirk that it found, or "".
+// A test is one named test of an upstream. Its "run" function returns a description of the quirk that it found, or "".
 type test struct {
 	name string
 	run  func(context.Context) (quirk string, _ error)
 }
 
-// trial is a run of tests in one scratch folder. It records what it writes, because clean-up cannot rely on the listings of the
-// server under test.
+// A trial is a run of tests in one scratch folder. The trial records the paths that it writes, because clean-up cannot rely on
+// the listings of the server under test.
 type trial struct {
 	folder
 	unlisted bool        // the server cannot list folders
@@ -115,7 +115,7 @@ func (t *trial) sendWithRetry(ctx context.Context, r request,
 	return last, err
 }
 
-// note adds a file, and its parents up to the scratch folder, to t.written.
+// The note method adds a file, and its parents up to the scratch folder, to t.written.
 func (t *trial) note(path string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -124,7 +124,7 @@ func (t *trial) note(path string) {
 	}
 }
 
-// run runs tests until one fails, and then removes the scratch folder.
+// The run method runs the tests until one fails, and then removes the scratch folder.
 func (t *trial) run(ctx context.Context, tests []test) (findings []CheckResult) {
 	failed := false
 	for _, test := range tests {
@@ -182,7 +182,7 @@ func (t *trial) expect(ctx context.Context, method, name string, ok func(status 
 	return t.failure(method, name, want, err)
 }
 
-// failure wraps err with the request and the expected response. It returns nil if err is nil.
+// The failure method wraps err with the request and the expected response. It returns nil if err is nil.
 func (f folder) failure(method, name, want string, err error) error {
 	if err == nil {
 		return nil

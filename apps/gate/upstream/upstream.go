@@ -3,8 +3,8 @@
 //
 // The gate decides who may do what. This package makes sure that the upstream learns nothing about the gate's client except the
 // request itself, and that the client learns nothing about the upstream except the file. Client.Put and Client.Delete verify what
-// the upstream does. Client.VerifyListAndDelete tests the upstream's listings and deletions, and Client.RunCompatibilityChecks also reports its
-// quirks.
+// the upstream does. Client.VerifyListAndDelete tests the upstream's listings and deletions, and Client.RunCompatibilityChecks
+// also reports the upstream's quirks.
 //
 // A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
 package upstream
@@ -157,9 +157,9 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// reserved reports whether a file with this name could change the upstream's access control, as Solid's .acl files and Apache's
-// .htaccess do. It also matches other spellings that a server would treat as such a name. Windows ignores case, trailing dots and
-// spaces, and the suffix "::$DATA". Solid servers store the resource "x" in a file such as "x$.ttl".
+// The function reserved reports whether a file with this name could change the upstream's access control, as Solid's .acl files
+// and Apache's .htaccess do. It also matches other spellings that a server would treat as such a name. Windows ignores case,
+// trailing dots and spaces, and the suffix "::$DATA". Solid servers store the resource "x" in a file such as "x$.ttl".
 func reserved(name string) bool {
 	name = strings.ToLower(strings.TrimRight(name, ". "))
 	if name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") {
@@ -234,8 +234,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	return resp, nil
 }
 
-// status makes a request, and returns only its status. The resource may have a WebDAV lock, as when two uploads create the same
-// folder. In that case, status retries for a few seconds, provided that the request has no body.
+// The status method makes a request, and returns only the response's status. The resource may have a WebDAV lock, as when two
+// uploads create the same folder. In that case, the method retries for a few seconds, provided that the request has no body.
 func (v *Client) status(ctx context.Context, r request) (int, error) {
 	locked := errors.New("locked")
 	policy := retry.Policy{For: 5 * time.Second, First: 5 * time.Millisecond, Max: 3 * time.Second, If: retry.IfErrorIs(locked)}
@@ -262,7 +262,7 @@ func discard(resp *http.Response) {
 	_ = resp.Body.Close()
 }
 
-// unexpected returns the error for a status that is not the client's fault.
+// The function unexpected returns the error for a status that is not the client's fault.
 func unexpected(method string, status int) error {
 	err := fmt.Errorf("the upstream answered %s with %d %s", method, status, http.StatusText(status))
 	switch {
@@ -277,5 +277,6 @@ func unexpected(method string, status int) error {
 	return err
 }
 
-// succeeded reports whether a status means success. 207 does not, because it lists the parts of a write that failed.
+// The function succeeded reports whether a status means success. Status 207 is not a success, because it lists the parts of a
+// write that failed.
 func succeeded(status int) bool { return status/100 == 2 && status != http.StatusMultiStatus }

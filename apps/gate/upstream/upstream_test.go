@@ -208,7 +208,7 @@ func TestClientWorksWithPlainHTTPStore(t *testing.T) {
 // The timeout limits each stall of the server, and not the whole transfer.
 func TestTimeoutAppliesToStallsNotWholeTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		// slowly returns a reader that pauses before each byte.
+		// The function "slowly" returns a reader that pauses before each byte.
 		slowly := func(text string, pause time.Duration, r *http.Request) io.Reader {
 			source := iotest.OneByteReader(strings.NewReader(text))
 			return readerFunc(func(p []byte) (int, error) {

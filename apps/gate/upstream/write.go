@@ -124,7 +124,7 @@ func (v *Client) moveRequest(from, to string, overwrite bool) request {
 	return request{method: "MOVE", path: from, header: header}
 }
 
-// write sends a PUT or a MOVE, and converts its status into an error.
+// The write method sends a PUT or a MOVE, and converts the response's status into an error.
 func (v *Client) write(ctx context.Context, r request) error {
 	switch status, err := v.status(ctx, r); {
 	case err != nil || succeeded(status):
@@ -170,7 +170,7 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	return succeeded(status), err
 }
 
-// stage stores the complete upload under a scratch name.
+// The stage method stores the complete upload under a scratch name.
 func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	if err := f.write(ctx, putRequest(path, u.Type, u.Body, u.Size)); err != nil {
 		return err
@@ -227,7 +227,8 @@ func (f folder) checkOld(ctx context.Context, name string, check func(*File) err
 	return old, check(old)
 }
 
-// commit moves the staged file to its final name. If staged is empty, it uploads the file in place.
+// The commit method moves the staged file to its final name. If the argument "staged" is empty, the method uploads the file in
+// place.
 func (f folder) commit(ctx context.Context, name string, u Upload, staged string) (_ File, created bool, _ error) {
 	unlock, err := f.writes.lock(ctx, f.dir, name)
 	if err != nil {

@@ -13,7 +13,7 @@ type MissingData struct {
 	Lost bool // true if there is evidence of data loss. If false, the holder may have deleted the item.
 }
 
-// worse returns the more serious of l and other, preferring l in a tie. Data loss is the most serious.
+// The method "worse" returns the more serious of two omissions, and prefers the receiver in a tie. Data loss is the most serious.
 func (l MissingData) worse(other MissingData) MissingData {
 	if other.Lost && !l.Lost {
 		return other
@@ -80,8 +80,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Miss
 	return lack
 }
 
-// succeeds reports whether the gate's timestamps show that f is a later version than the file "was". It ignores an upstream
-// server's timestamps, because a restore resets them.
+// The method "succeeds" reports whether the gate's timestamps show that f is a later version than the file "was". It ignores an
+// upstream server's timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)

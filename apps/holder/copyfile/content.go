@@ -9,8 +9,8 @@ import (
 	"io"
 )
 
-// DropDamagedFiles reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files, and returns
-// their names. An archive from an older browser wallet has no digests, so DropDamagedFiles computes them.
+// DropDamagedFiles reads the files of a strand, and verifies their digests. It removes corrupt and missing files from s.Files,
+// and returns their names. An archive from an older browser wallet has no digests, so DropDamagedFiles computes them.
 func (r *Reader) DropDamagedFiles(ctx context.Context, s *Strand) (damaged []string, _ error) {
 	good := s.Files[:0]
 	for _, f := range s.Files {

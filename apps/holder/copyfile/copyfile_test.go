@@ -70,8 +70,8 @@ func unpack(path string) (all []entry) {
 	return all
 }
 
-// pack writes an uncompressed zip archive, and returns its path. It computes an entry's checksum and sizes only if they are
-// unset. A test can therefore forge them.
+// The pack function writes an uncompressed zip archive, and returns its path. It computes an entry's checksum and sizes only if
+// they are unset. A test can therefore forge them.
 func pack(t *testing.T, all []entry) string {
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
@@ -93,7 +93,7 @@ func pack(t *testing.T, all []entry) string {
 	return must(path, os.WriteFile(path, packed.Bytes(), 0o600))
 }
 
-// read opens and checks a copy, and returns the contents of strand "s" by file name.
+// The read function opens and checks a copy, and returns the contents of strand "s" by file name.
 func read(t *testing.T, path string) (map[string]string, error) {
 	r, err := Open(path)
 	if err != nil {

@@ -35,8 +35,8 @@ type Strand struct {
 	Missing    []string `json:"missing,omitempty"`   // names of files that the vault lists, but that could not be read
 	Incomplete string   `json:"incomplete,omitzero"` // if set, the reason why Files and Missing may omit some files
 
-	// Lossy means that the vault has reported data loss, so a missing file was not necessarily deleted by the holder.
-	// It is not stored.
+	// Lossy means that the vault has reported data loss, so a missing file was not necessarily deleted by the holder. This field
+	// is not stored in the copy.
 	Lossy bool `json:"-"`
 }
 

@@ -106,8 +106,8 @@ func (r *Reader) open() error {
 
 var absolute = regexp.MustCompile(`^(/|[A-Za-z]:)`)
 
-// list indexes the file entries. It rejects entries that neither an export nor an ordinary ZIP tool would create. The "room"
-// argument is the archive's size.
+// The list method indexes the file entries. It rejects entries that neither an export nor an ordinary ZIP tool would create. The
+// "room" argument is the archive's size.
 func (r *Reader) list(all []*zip.File, room uint64) error {
 	for _, e := range all {
 		name := strings.TrimPrefix(strings.ReplaceAll(e.Name, `\`, "/"), "./")

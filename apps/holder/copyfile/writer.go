@@ -54,8 +54,8 @@ func Create(path string, passport registry.ID, madeAt time.Time) (_ *Writer, err
 	return w, nil
 }
 
-// AddFile adds a file to a strand of the index, and sets its entry, size and digest. If reading content fails, the copy
-// is unchanged.
+// AddFile adds a file to a strand of the index, and sets the file's entry, size and digest. If reading the content fails, the
+// copy is unchanged.
 func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	hash := sha256.New()
 	whole, err := w.receive(io.TeeReader(content, hash))
@@ -75,7 +75,8 @@ func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	return err
 }
 
-// receive buffers the whole content before it is written, because a ZIP writer cannot remove a partly written entry.
+// The receive method buffers the whole content before the content is written, because a ZIP writer cannot remove a partly written
+// entry.
 func (w *Writer) receive(content io.Reader) (io.Reader, error) {
 	w.head.Reset()
 	n, err := w.head.ReadFrom(io.LimitReader(content, inMemory))

@@ -67,7 +67,7 @@ func NewGrantDebt(name grant.Name, g *grant.Content, receipts []*grant.Receipt, 
 	return d
 }
 
-// decimal formats n, in ten-thousandths, with two to four decimal places.
+// The decimal function formats n with two to four decimal places. The unit of n is ten-thousandths.
 func decimal(n *big.Int) string {
 	return strings.TrimSuffix(strings.TrimSuffix(new(big.Rat).SetFrac(n, big.NewInt(10_000)).FloatString(4), "0"), "0")
 }

@@ -19,7 +19,7 @@ func AmountOwed(g *grant.Content, receipts []*grant.Receipt, now time.Time) stri
 	return earned(g, end, accesses).FloatString(max(2, digits))
 }
 
-// used returns the Unix time up to which the grant has been active, and the number of reads and appends.
+// The function "used" returns the Unix time up to which the grant has been active, and the number of reads and appends.
 func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, accesses int64) {
 	end = min(now.Unix(), g.Exp)
 	for _, r := range receipts {
@@ -32,7 +32,7 @@ func used(g *grant.Content, receipts []*grant.Receipt, now time.Time) (end, acce
 	return max(end, g.Iat), accesses
 }
 
-// earned returns the amount that a grant has earned. A periodic amount accrues for each full day of the grant's
+// The function "earned" returns the amount that a grant has earned. A periodic amount accrues for each full day of the grant's
 // lifetime. A one-off amount is due only for the first grant, not for its successors.
 func earned(g *grant.Content, end, accesses int64) *big.Rat {
 	times := new(big.Rat)

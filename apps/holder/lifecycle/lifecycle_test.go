@@ -63,7 +63,7 @@ func readVectors(t *testing.T) *vectors {
 	return decode[vectors](t, text, err)
 }
 
-// decodePatched decodes base, with the members of changes overriding those of base.
+// decodePatched decodes the object "base". The members of the object "changes" override those of "base".
 func decodePatched[T any](t *testing.T, base, changes object) *T {
 	all := maps.Clone(base)
 	maps.Copy(all, changes)

@@ -63,7 +63,7 @@ func EvaluateGrantStatus(g *grant.Content, f GrantFacts) GrantStatus {
 	return s
 }
 
-// status checks the evidence from strongest to weakest, so that a vault's unsigned claim never makes a grant look
+// The status function checks the evidence from strongest to weakest, so that a vault's unsigned claim never makes a grant look
 // ended.
 func status(g *grant.Content, f GrantFacts) string {
 	vaultClaimsEnd := !slices.Contains([]string{vault.Live, string(grant.Paused), Missing, Unknown}, f.Held)

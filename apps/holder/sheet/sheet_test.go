@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// example is a recovery sheet. Its words encode a 32-byte seed in which every byte is 0x7f.
+// The variable "example" is a recovery sheet. Its words encode a 32-byte seed in which every byte is 0x7f.
 var example = Sheet{
 	Passport: registry.NewID("xz", registry.OpIDOf([32]byte{1})),
 	Words: strings.Fields(strings.Repeat("legal winner thank year wave sausage worth useful ", 2) +

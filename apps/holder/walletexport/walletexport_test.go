@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// packArchive returns a tar.gz archive. files alternates between file names and contents.
+// packArchive returns a tar.gz archive. The "files" argument alternates between file names and contents.
 func packArchive(t *testing.T, files ...string) []byte {
 	var out bytes.Buffer
 	zip := gzip.NewWriter(&out)

@@ -45,7 +45,8 @@ type Store struct {
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that WipeDeletedValues can wait for them
 
 	mu sync.Mutex
-	// open is the group whose transaction is open. It is non-nil only while another Update is waiting to join the group.
+	// The field "open" is the group whose transaction is open. It is non-nil only while another Update is waiting to join the
+	// group.
 	open    *group
 	closing bool
 
@@ -99,8 +100,8 @@ func mapSize(path string) int {
 	return int(min(size, math.MaxInt/4)) // the limit matters on 32-bit platforms
 }
 
-// prepare checks the format, or creates the buckets in a new file. It writes nothing to an existing file, so that a gate can
-// start on a full disk.
+// The prepare function checks the format, or creates the buckets in a new file. It writes nothing to an existing file, so that a
+// gate can start on a full disk.
 func prepare(db *bolt.DB) error {
 	var empty bool
 	err := db.View(func(tx *bolt.Tx) error {

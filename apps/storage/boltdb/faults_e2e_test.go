@@ -55,7 +55,8 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 	must(t, err)
 }
 
-// The free pages are scattered, so writing the freelist would require growing the file. The commits must succeed by omitting it.
+// The free pages are scattered, so writing the freelist would require growing the file. The commits must omit the freelist, and
+// succeed.
 func TestFullDiskAcceptsWritesThatFitInFreePages(t *testing.T) {
 	dir := storagetest.MountSmallDisk(t)
 	s := open(t, dir)

@@ -40,8 +40,8 @@ func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error 
 	return nil
 }
 
-// writer implements storage.Tx for one Update. Several Updates share a bbolt transaction (see group), so each keeps an undo
-// log, to roll back only its own writes.
+// A writer implements storage.Tx for one Update. Several Updates share a bbolt transaction (see the type group). Each Update
+// therefore keeps an undo log, so that it can roll back only its own writes.
 type writer struct {
 	reader
 	undo []row // the previous state of each written row
@@ -62,7 +62,7 @@ func (w *writer) Put(key string, value []byte) error {
 
 func (w *writer) Delete(key string) error { return w.write(row{key: []byte(key)}) }
 
-// write sets a row, and adds its previous state to the undo log.
+// The write method sets a row, and adds the row's previous state to the undo log.
 func (w *writer) write(r row) error {
 	before := w.rows.Get(r.key)
 	if before == nil && r.value == nil {

@@ -20,7 +20,7 @@ const maxGroup = 512
 // bbolt reads the whole file to rebuild the freelist, while mu is held. The pause limits how often that happens.
 const failurePause = 5 * time.Second
 
-// group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that
+// A group is a set of Updates that share one bbolt transaction, and therefore one pair of fsyncs. It consists of the Updates that
 // arrived while the previous commit was running. A lone Update commits at once.
 type group struct {
 	id      int // the bbolt transaction's ID
@@ -28,7 +28,7 @@ type group struct {
 	size    int
 	written bool          // at least one Update has written successfully
 	done    chan struct{} // closed after the commit or rollback
-	err     error         // must not be read until done is closed
+	err     error         // must not be read until the "done" channel is closed
 }
 
 // Update runs fn in the caller's goroutine. Only one fn runs at a time.
@@ -47,8 +47,8 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
-// run calls fn in the current group's transaction, and returns fn's error. It starts a new group if needed. If any Update in the
-// group has written so far, the method also returns the group. The caller must then wait for the group's commit.
+// The run method calls fn in the current group's transaction, and returns fn's error. It starts a new group if needed. If any
+// Update in the group has written so far, the method also returns the group. The caller must then wait for the group's commit.
 func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, error) {
 	s.waiting.Add(1)
 	s.mu.Lock()

@@ -14,9 +14,9 @@ import (
 // wipePages is the number of pages that WipeDeletedValues checks in one step. Updates are blocked during each step.
 const wipePages = 1024
 
-// WipeDeletedValues implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an erased customer's
-// data, remain in its free pages. Wipe overwrites these pages with zeros, through a second handle of the file. It waits for
-// running Snapshots.
+// WipeDeletedValues implements storage.DeletedValueWiper. bbolt never changes a page in place, so deleted values, such as an
+// erased customer's data, remain in its free pages. This method overwrites those pages with zeros, through a second handle of the
+// file. It waits for running Snapshots.
 func (s *Store) WipeDeletedValues(ctx context.Context) error {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// bbolt leaves deleted rows in the free pages of its file. Wipe overwrites these pages, but first waits for readers that may
-// still use them.
+// bbolt leaves deleted rows in the free pages of its file. WipeDeletedValues overwrites these pages, but first waits for readers
+// that may still use them.
 func TestWipeErasesDeletedRowsAfterReadersFinish(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "rows")
 	ctx := t.Context()

@@ -41,7 +41,8 @@ type Store struct {
 	client         *s3.Client
 	bucket, prefix string
 	tempDir        string
-	// memory is the pool of free buffers for upload parts. A nil entry stands for a buffer that is allocated on first use.
+	// The "memory" channel is the pool of free buffers for upload parts. A nil entry stands for a buffer that is allocated on
+	// first use.
 	memory chan []byte
 }
 

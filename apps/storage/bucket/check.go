@@ -56,8 +56,8 @@ func (s *Store) versioningWarning(ctx context.Context) string {
 
 // expiresVersions reports whether a rule removes the deleted versions of all blobs.
 func (s *Store) expiresVersions(r lifecycle.Rule) bool {
-	// The rule covers all blobs only if the prefix is its filter's only condition. A tag, for example, would narrow the rule. So
-	// remove the prefix from the filter, and check that nothing is left.
+	// The rule covers all blobs only if the prefix is the only condition in the rule's filter. A tag, for example, would narrow
+	// the rule. To test this, remove the prefix from the filter, and check that nothing is left.
 	filter := r.RuleFilter
 	expiry := r.NoncurrentVersionExpiration
 	prefix := cmp.Or(filter.Prefix, r.Prefix)

@@ -33,8 +33,9 @@ func (s *Store) WriteHeartbeat(ctx context.Context, owner, heartbeat string) err
 	return s.put(ctx, heartbeatPrefix+owner, strings.NewReader(heartbeat))
 }
 
-// DeleteOldHeartbeats removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first failure.
-// It needs the ListBucketVersions and DeleteObjectVersion permissions. Several gates may call it while they write heartbeats.
+// DeleteOldHeartbeats removes up to 100 old versions of the heartbeat object from a versioned bucket, and stops at the first
+// failure. It needs the ListBucketVersions and DeleteObjectVersion permissions. Several gates may call it while they write
+// heartbeats.
 func (s *Store) DeleteOldHeartbeats(ctx context.Context, owner string) (removedVersions int, _ error) {
 	name := heartbeatPrefix + owner
 	key := path.Join(s.prefix, name)

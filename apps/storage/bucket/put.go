@@ -90,7 +90,7 @@ func (s *Store) putParts(ctx context.Context, name string, p s3.UploadPart, next
 	return wrapError("write", name, upload.Complete(ctx))
 }
 
-// buffer holds one part at a time, either in a temporary file or in memory.
+// A buffer holds one part at a time, either in a temporary file or in memory.
 type buffer struct {
 	memory []byte
 	file   *os.File
@@ -127,8 +127,8 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 	}
 }
 
-// fill reads the next part from r into the buffer. At the end of r, the part is short or empty. The part stays valid, and can be
-// reread, until the next call.
+// The fill method reads the next part from r into the buffer. At the end of r, the part is short or empty. The part stays valid,
+// and can be reread, until the next call.
 func (b *buffer) fill(r io.Reader) (s3.UploadPart, error) {
 	sum := md5.New()
 	memory := bytes.NewBuffer(b.memory)

@@ -197,7 +197,7 @@ func (s *Store) Put(ctx context.Context, blobName string, content io.Reader) err
 	return nil
 }
 
-// write atomically creates the file target with the content of r. The caller syncs the directory.
+// The write method atomically creates the target file with the content of r. The caller syncs the directory.
 func (s *Store) write(ctx context.Context, target string, r io.Reader) (err error) {
 	temp := path.Join(uploads, rand.Text())
 	f, err := s.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -222,7 +222,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 	return s.root.Rename(temp, target)
 }
 
-// fill copies r to f in chunks, and checks ctx and the free disk space before each chunk.
+// The fill function copies r to f in chunks. Before each chunk, it checks ctx and the free disk space.
 func fill(ctx context.Context, f *os.File, r io.Reader) error {
 	w := bufio.NewWriterSize(struct{ io.Writer }{f}, smallWrite) // hides ReadFrom, which would bypass the buffer
 	for {

@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// credentials rereads the password file and the CA certificates for each new connection, as libpq does. By itself, pgx reads
-// these files only once, when it parses the URL.
+// The credentials type rereads the password file and the CA certificates for each new connection, as libpq does. By itself, pgx
+// reads these files only once, when it parses the URL.
 type credentials struct {
 	url string
 

@@ -85,7 +85,8 @@ func (r *relay) routeTo(t *testing.T, url string) {
 	r.to = u.Host
 }
 
-// silence closes the server side of all open connections. It leaves the client side open, so that the connections hang.
+// The silence method closes the server side of all open connections. It leaves the client side open, so that the connections
+// hang.
 func (r *relay) silence() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -40,7 +40,7 @@ var (
 		"nearly full, so check its free space, and then turn the setting off", storage.ErrReadOnly)
 )
 
-// pool holds the connections to the primary. It drops them all when the primary fails or is demoted.
+// A pool holds the connections to the primary. It drops them all when the primary fails or is demoted.
 type pool struct {
 	conns           *pgxpool.Pool
 	credentials     *credentials
@@ -108,9 +108,9 @@ func (p *pool) observeServer(server string) error {
 	return nil
 }
 
-// arguments returns a statement's arguments for pgx. Behind a pooler, it adds an option that turns off named prepared statements.
-// A pooler may give each transaction a different server connection. On that connection, a statement's name may be unknown or
-// already taken.
+// The arguments method returns a statement's arguments for pgx. Behind a pooler, it adds an option that turns off named prepared
+// statements. A pooler may give each transaction a different server connection. On that connection, a statement's name may be
+// unknown or already taken.
 func (p *pool) arguments(args ...any) []any {
 	if p.behindPooler.Load() {
 		return append([]any{pgx.QueryExecModeExec}, args...)
@@ -121,7 +121,7 @@ func (p *pool) arguments(args ...any) []any {
 // statement is a function that uses a connection. Its context has a timeout.
 type statement func(context.Context, *pgx.Conn) error
 
-// connection is a connection that is checked out of the pool. The caller must call release.
+// A connection is checked out of the pool. The caller must call its release method.
 type connection struct {
 	*pool
 	conn *pgxpool.Conn
@@ -154,8 +154,8 @@ func (p *pool) acquire(ctx context.Context, firstStatement statement) (*connecti
 	}
 }
 
-// run runs a statement with a timeout. If the connection fails, run drops all pooled connections, since they lead to the same
-// server.
+// The run method runs a statement with a timeout. If the connection fails, the method drops all pooled connections, since they
+// lead to the same server.
 func (c *connection) run(ctx context.Context, timeout time.Duration, do statement) error {
 	if c.lost != nil {
 		return c.lost

@@ -136,8 +136,8 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 // Generation implements storage.ReconnectingStore.
 func (s *Store) Generation() uint64 { return s.pool.generation.Load() }
 
-// Check implements storage.HealthChecker. It warns if all standbys are asynchronous, or if a synchronous standby is required but none
-// is connected.
+// Check implements storage.HealthChecker. It warns if all standbys are asynchronous, or if a synchronous standby is required but
+// none is connected.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	// Any database user may read these columns. The condition on datid excludes logical replication subscribers: unlike standbys,
 	// they are connected to a particular database.

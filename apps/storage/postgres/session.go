@@ -21,7 +21,7 @@ type session struct {
 	tx   *connection // nil in a View
 }
 
-// read runs a statement in the session's transaction or, in a View, on any connection.
+// The read method runs a statement in the session's transaction or, in a View, on any connection.
 func (s *session) read(do statement) error {
 	if s.tx != nil {
 		return s.tx.run(s.ctx, statementTimeout, do)
@@ -61,7 +61,7 @@ func (s *session) Get(key string) ([]byte, error) {
 
 type row struct{ key, value []byte }
 
-// page returns at most size rows, in order, with from <= key < end.
+// The page method returns the rows whose keys satisfy from <= key < end, in order. The "size" argument limits their number.
 func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 	// The query also selects serverIdentity, so that the pool notices a failover. Because of the left join, even an empty page
 	// returns one row. That row has a NULL key, and carries the server's identity.
@@ -156,7 +156,7 @@ func (s *session) exec(sql string, args ...any) error {
 	return wrapError("write rows", err)
 }
 
-// script runs statements that have no arguments.
+// The script method runs statements that have no arguments.
 func (s *session) script(ctx context.Context, sql string) error {
 	err := s.tx.run(ctx, statementTimeout, func(ctx context.Context, conn *pgx.Conn) error {
 		return conn.PgConn().Exec(ctx, sql).Close()

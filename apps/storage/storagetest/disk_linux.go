@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// MountSmallDisk returns a directory on a 16 MiB tmpfs. Only the calling goroutine can see that file system, because it is mounted in
-// a private mount namespace of the goroutine's thread.
+// MountSmallDisk returns a directory on a 16 MiB tmpfs. Only the calling goroutine can see that file system, because it is
+// mounted in a private mount namespace of the goroutine's thread.
 func MountSmallDisk(t testing.TB) string {
 	t.Helper()
 	testkit.FailUnlessRoot(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// start runs a server until the test ends, and returns once the readiness check passes. At cleanup it sends the given stop
-// signal, so that the server can stop its workers and free their shared resources.
+// The start function runs a server until the test ends, and returns once the readiness check passes. At cleanup it sends the
+// given stop signal, so that the server can stop its workers and free their shared resources.
 func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Context) error) *proc.Process {
 	t.Helper()
 	p := proc.Start(t, cmd)
@@ -27,7 +27,7 @@ func start(t testing.TB, cmd *exec.Cmd, stop os.Signal, ready func(context.Conte
 	return p
 }
 
-// answers returns a readiness check for start. The check succeeds on any HTTP response, whatever its status.
+// The function "answers" returns a readiness check for start(). The check succeeds on any HTTP response, whatever its status.
 func answers(method, url string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, method, url, nil)

@@ -191,8 +191,8 @@ func longScan(t *testing.T, a, b storage.Rows) {
 	Must(t, b.Update(t.Context(), func(tx storage.Tx) error { return scan(tx) }))
 }
 
-// lock checks that Tx.Lock serialises Updates. Many goroutines increment one counter through both handles, and every third Update
-// fails after it has written.
+// The lock function checks that Tx.Lock serialises Updates. Many goroutines increment one counter through both handles, and every
+// third Update fails after it has written.
 func lock(t *testing.T, a, b storage.Rows) {
 	Must(t, PutRow(t.Context(), a, "n", "0"))
 	var wg sync.WaitGroup
@@ -249,7 +249,8 @@ func survivesPanic(t *testing.T, a, b storage.Rows) {
 	}
 }
 
-// snapshot checks that a Snapshot neither sees nor blocks concurrent writes, even if they grow the store by megabytes.
+// The snapshot function checks that a Snapshot neither sees nor blocks concurrent writes, even if they grow the store by
+// megabytes.
 func snapshot(t *testing.T, a, b storage.Rows) {
 	Must(t, PutRow(t.Context(), a, "k", "before"))
 	Must(t, a.Snapshot(t.Context(), func(r storage.Reader) error {

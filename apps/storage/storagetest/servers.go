@@ -113,7 +113,8 @@ func StartSolidServer(t testing.TB) (baseURL string) {
 	return baseURL
 }
 
-// forward proxies each connection that front accepts to a Unix socket, until either side closes it.
+// The forward function accepts connections on the listener "front". It proxies each connection to a Unix socket, until either
+// side closes the connection.
 func forward(t testing.TB, front net.Listener, socket string) {
 	var wg sync.WaitGroup
 	t.Cleanup(func() {

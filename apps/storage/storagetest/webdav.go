@@ -117,7 +117,7 @@ func newDAV(t testing.TB, needed ...string) *dav {
 	return d
 }
 
-// file writes a file in the server's directory, with DIR and ADDRESS filled in, and returns its path.
+// The file method writes a file in the server's directory, with DIR and ADDRESS filled in, and returns the file's path.
 func (d *dav) file(name, text string) string {
 	path := filepath.Join(d.dir, name)
 	Must(d.t, os.WriteFile(path, []byte(strings.NewReplacer("DIR", d.dir, "ADDRESS", d.address).Replace(text)+"\n"), 0o644))

@@ -23,7 +23,8 @@ func TestConnectorCanBeMigratedToPostgres(t *testing.T) {
 		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
 	config := " --config " + f.file("c/connector.yaml") + " "
 
-	// start runs a new connector, and returns its JWK Set, the public keys that verify its ID tokens.
+	// The start function runs a new connector. It returns the connector's JWK Set, which holds the public keys that verify its ID
+	// tokens.
 	start := func(name, flags string) (keys string, stop func()) {
 		address := testkit.FreeAddress(t)
 		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+

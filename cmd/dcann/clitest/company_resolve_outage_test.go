@@ -63,7 +63,7 @@ func neverRespond(r *http.Request) bool {
 	return true
 }
 
-// want runs "dcann resolve" on list, and checks the exit code, the number of resolved rows and the elapsed time.
+// The method "want" runs "dcann resolve" on a list. It checks the exit code, the number of resolved rows and the elapsed time.
 func (l outageList) want(t *testing.T, list string, code, rows int, limit time.Duration, flags ...string) {
 	t.Helper()
 	var out, messages bytes.Buffer

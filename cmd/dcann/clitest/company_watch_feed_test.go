@@ -94,7 +94,8 @@ func (s *watchScene) writeList(ids []registry.ID) {
 	s.writeFile("customers.csv", text)
 }
 
-// pass sleeps for d. Meanwhile, both registries publish a checkpoint once a minute, as idle registries do.
+// The pass method sleeps for the duration d. Meanwhile, both registries publish a checkpoint once a minute, as idle registries
+// do.
 func (s *watchScene) pass(d time.Duration) {
 	for range d / time.Second {
 		time.Sleep(time.Second)
@@ -127,8 +128,8 @@ func (s *watchScene) startTable() {
 	s.expectUsable("the first results", len(s.customers), "grant-1")
 }
 
-// usable replays everything that "dcann watch" has printed so far, like the example consumer in the manual. It returns the
-// records that are currently fresh enough to use.
+// The method "usable" replays everything that "dcann watch" has printed so far, like the example consumer in the manual. It
+// returns the records that are currently fresh enough to use.
 func (s *watchScene) usable() map[registry.ID]string {
 	type line struct {
 		Event  string         `json:"event"`

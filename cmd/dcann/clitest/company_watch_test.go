@@ -32,7 +32,7 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 			p.mustRun("passport", "update", "--yes", "--key", p.file("a.pem"), flag, value, alice)
 		}
 
-		// watch runs "dcann watch" once, with the given arguments and the given lines on stdin.
+		// The watch function runs "dcann watch" once, with the given arguments and the given lines on stdin.
 		watch := func(typed string, piped ...string) commandResult {
 			var stdout, stderr strings.Builder
 			args := []string{"watch", "--unverified", "--until-now", "--registry", address, "--wallet", p.file("company")}

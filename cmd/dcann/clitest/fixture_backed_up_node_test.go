@@ -42,7 +42,7 @@ func (n *backedUpNode) backupArgs(flags ...string) []string {
 	return slices.Concat([]string{"backup", "--dir", n.backups}, n.flags, flags)
 }
 
-// backup runs "dcann backup", and returns the path that the command prints.
+// The backup method runs "dcann backup", and returns the path that the command prints.
 func (n *backedUpNode) backup(flags ...string) string {
 	n.t.Helper()
 	return n.mustRun(n.backupArgs(flags...)...)
@@ -91,7 +91,7 @@ func (n *backedUpNode) dirWith(paths ...string) string {
 	return dir
 }
 
-// forged writes content to a new file with the same base name as path, and returns the new file's path.
+// The method "forged" writes the content to a new file with the same base name as the given path. It returns the new file's path.
 func (n *backedUpNode) forged(path string, content []byte) string {
 	forged := filepath.Join(n.t.TempDir(), filepath.Base(path))
 	n.check(os.WriteFile(forged, content, 0o600))

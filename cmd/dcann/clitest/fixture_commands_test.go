@@ -77,7 +77,7 @@ func nodeFlagsFor(flag, numbers string) (flags string) {
 	return flags
 }
 
-// words formats a command line, and splits it at spaces. It expands "./" to the person's directory.
+// The words method formats a command line, and splits it at spaces. It expands "./" to the person's directory.
 func (p *person) words(format string, args ...any) []string {
 	words := strings.Fields(fmt.Sprintf(format, args...))
 	for i, word := range words {

@@ -28,7 +28,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// purchases is the data class of most strands in these tests.
+// The constant "purchases" is the data class of most strands in these tests.
 const purchases = "PurchasesAndSpendingHabit"
 
 // deployment is a registry with an accredited shop. The shop and the gates run in this process.
@@ -91,7 +91,7 @@ type testVault struct {
 	interceptor    atomic.Pointer[interceptor]
 }
 
-// intercept routes all further requests through the given interceptor. Passing nil restores normal service.
+// The intercept method routes all further requests through the given interceptor. Passing nil restores normal service.
 func (v *testVault) intercept(handle interceptor) {
 	v.interceptor.Store(nil)
 	if handle != nil {
@@ -168,7 +168,7 @@ func (d *deployment) addHolder(v *testVault) (p *person, id string) {
 	return p, id
 }
 
-// upload stores a file in the holder's vault.
+// The upload method stores a file in the holder's vault.
 func (p *person) upload(name, content string) {
 	p.t.Helper()
 	if err := os.WriteFile(p.file("upload"), []byte(content), 0o600); err != nil {
@@ -227,8 +227,8 @@ func (d *deployment) approve(p *person, flags ...string) grantRef {
 	return grantRef{registry.ID(back.Query().Get("provider")), grant.Name(back.Query().Get("grant"))}
 }
 
-// expectShopReads reads 2026.json as the shop, following successor grants. want is the expected content, or the expected error
-// reason.
+// expectShopReads reads 2026.json as the shop, following successor grants. The "want" argument is the expected content, or the
+// expected error reason.
 func (d *deployment) expectShopReads(g grantRef, want string) {
 	d.t.Helper()
 	ctx := d.t.Context()

@@ -99,7 +99,7 @@ func (e *emigrant) restoreNode(country string) {
 	}
 }
 
-// restore restores a country's node, starts it, and publishes a root zone that lists its new log.
+// The restore method restores a country's node, starts it, and publishes a root zone that lists its new log.
 func (e *emigrant) restore(country string) {
 	e.restoreNode(country)
 	e.start(country)
@@ -112,12 +112,12 @@ func (e *emigrant) restore(country string) {
 	time.Sleep(5 * time.Second) // all nodes refresh the zone during this sleep, which is in virtual time
 }
 
-// in returns the command line for a subcommand of "dcann passport" against the given country's registry.
+// The method "in" returns the command line for a subcommand of "dcann passport" against the given country's registry.
 func (e *emigrant) in(country, command string) []string {
 	return e.words("passport %s --registry %s %s", command, e.urls[country], e.id)
 }
 
-// do runs a subcommand of "dcann passport" that must succeed. It adds --yes to skip confirmation prompts.
+// The method "do" runs a subcommand of "dcann passport" that must succeed. It adds --yes to skip confirmation prompts.
 func (e *emigrant) do(country, command string) string {
 	e.t.Helper()
 	if !strings.HasPrefix(command, "check") {
@@ -142,8 +142,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore brought back. Before the restore, the record's history ended with a move
-// to another country, and the restore lost that history. After the erasure, the record's new history is longer than the lost one.
+// eraseRestoredRecord erases the record that a restore brought back. The restore lost a history that ended with a move to another
+// country. After the erasure, the record's new history is longer than the lost one.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

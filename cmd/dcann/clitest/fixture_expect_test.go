@@ -40,7 +40,7 @@ func (p *person) expectStdoutMatches(pattern string, args ...string) {
 
 var timeText = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
-// expectResult runs a command, and checks its exit code and stdout. In want, TIME stands for any timestamp.
+// expectResult runs a command, and checks its exit code and stdout. In the expected output, TIME stands for any timestamp.
 func (p *person) expectResult(code int, want string, args ...string) {
 	p.t.Helper()
 	got, stdout, stderr := p.run(p.t.Context(), args...)
@@ -69,7 +69,8 @@ type commandResult struct {
 	stdout, stderr string
 }
 
-// expect checks the exit code, and that the output contains each of parts. A part that starts with "!" must be absent instead.
+// The expect method checks the exit code, and that the output contains each of the given parts. A part that starts with "!" must
+// be absent instead.
 func (r commandResult) expect(code int, parts ...string) commandResult {
 	r.t.Helper()
 	ok := r.code == code

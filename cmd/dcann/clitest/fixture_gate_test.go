@@ -88,7 +88,7 @@ func (f *gateFixture) check(err error) {
 	}
 }
 
-// until repeats a step until it succeeds.
+// The method "until" repeats a step until the step succeeds.
 func (f *gateFixture) until(step func() error) {
 	f.t.Helper()
 	testkit.RetryUntilOK(f.t, step)

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// storage simulates the WebDAV server that a provider already has.
+// The storage type simulates the WebDAV server that a provider already has.
 type storage struct {
 	t         *testing.T
 	url, root string

@@ -44,7 +44,8 @@ type journey struct {
 	readers   []string        // the wallet directories of users who resolve the passport
 	unable    map[string]bool // countries to which the passport can no longer move
 
-	// unsaved holds, for each country, the first change made since its last backup. A restore would lose that change.
+	// The map "unsaved" holds, for each country, the first change made since the country's last backup. A restore would lose that
+	// change.
 	unsaved map[string]unsavedChange
 }
 
@@ -62,7 +63,7 @@ func newJourney(t *testing.T) *journey {
 
 func (j *journey) home() string { return j.route[len(j.route)-1] }
 
-// change takes one random step: a move, a key change or a backup.
+// The change method takes one random step: a move, a key change or a backup.
 func (j *journey) change(random *rand.Rand) {
 	others := slices.DeleteFunc(slices.Clone(j.countries), func(c string) bool { return c == j.home() })
 	switch n := random.IntN(10); {
@@ -140,8 +141,8 @@ func (j *journey) changeKey() {
 }
 
 // isBeyondRepair reports whether restoring a country would lose a change that the holder cannot repair. There are two such cases:
-//   - The restore loses the passport's arrival from country A, and the passport has since returned to A.
-//   - The restore loses the passport's closing, and the passport has since returned to the restored country.
+//   - The restore loses the passport's move from country A, and the passport has since returned to A.
+//   - The restore loses the operation that closed the passport, and the passport has since returned to the restored country.
 func (j *journey) isBeyondRepair(country string) bool {
 	lost := j.unsaved[country]
 	if lost.isClosing {

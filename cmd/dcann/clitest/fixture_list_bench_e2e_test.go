@@ -56,7 +56,7 @@ func (l *listBench) check(err error) {
 	}
 }
 
-// run runs a command, and returns its output, its duration, and its peak memory in MiB as Linux reports it.
+// The run method runs a command. It returns the command's output, duration, and peak memory in MiB as Linux reports it.
 func (l *listBench) run(args ...string) (out string, took time.Duration, peak float64) {
 	cmd := exec.Command("dcann", args...)
 	cmd.Dir = l.dir
@@ -88,7 +88,7 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 	}
 }
 
-// customers creates passports with one public strand each, and returns "identifier,digest" for each.
+// The customers method creates passports with one public strand each, and returns "identifier,digest" for each passport.
 func (l *listBench) customers(n int) []string {
 	c, err := client.New(l.address, client.Options{Retry: time.Minute})
 	l.check(err)
@@ -122,7 +122,7 @@ func (l *listBench) customers(n int) []string {
 	return rows
 }
 
-// table writes a CSV file of n rows, and returns its name. It repeats customers if there are fewer than n.
+// The table method writes a CSV file of n rows, and returns the file's name. It repeats customers if there are fewer than n.
 func (l *listBench) table(n int, customers []string) (name string) {
 	name = fmt.Sprint(n, ".csv")
 	f, err := os.Create(filepath.Join(l.dir, name))

@@ -178,8 +178,8 @@ func newStream() *stream {
 	return s
 }
 
-// change calls do() with the lock held, and wakes all waiters. It always returns nil, so that a net.Conn method can end with
-// "return s.change(...)".
+// The change method calls do() with the lock held, and wakes all waiters. It always returns nil, so that a net.Conn method can
+// end with "return s.change(...)".
 func (s *stream) change(do func()) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// applicants is a registry with companies that apply for accreditation. They share one domain, whose domain file lists them all.
+// The applicants type is a registry with companies that apply for accreditation. The companies share one domain, whose domain
+// file lists them all.
 type applicants struct {
 	*person
 	key, domain string
@@ -41,7 +42,7 @@ func localDomain(t testing.TB, h http.HandlerFunc) string {
 
 func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
-// apply registers a company, and adds its identifier to the domain file.
+// The apply method registers a company, and adds its identifier to the domain file.
 func (a *applicants) apply(name string, flags ...string) string {
 	if !slices.Contains(flags, "--domain") {
 		flags = append([]string{"--domain", a.domain}, flags...)

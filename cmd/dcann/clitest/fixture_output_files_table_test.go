@@ -14,14 +14,15 @@ type writer struct {
 	setup          string // semicolon-separated command lines that prepare $dir
 	initialContent string // the name of the variable that holds the initial content of $out
 	server         string // where faults are injected: gate, registry or operator
-	// If replaces is true, the command may replace a file with a complete new one. Otherwise no existing file may change.
+	// If the field "replaces" is true, the command may replace a file with a complete new one. Otherwise no existing file may
+	// change.
 	replaces bool
 	check    string // a command line that succeeds only if $out is complete
 	exact    bool   // true if a complete file has the same bytes in every run
 	optional bool   // the command only warns if it cannot write the file
 	slow     bool   // only the e2e tests run this command
 
-	// The preserves function is set for a command that updates $out in place. It reports whether the new content still includes
+	// The "preserves" callback is set for a command that updates $out in place. It reports whether the new content still includes
 	// all of the old content.
 	preserves func(f *writerFixture, was, now string) bool
 }

@@ -127,7 +127,7 @@ func (f *writerFixture) startServers() {
 	f.vars["connectorAPI"] = f.proxy("operator", "tcp", f.vars["api"])
 }
 
-// proxy starts a proxy in front of a server, and returns its address.
+// The proxy method starts a proxy in front of a server, and returns the proxy's address.
 func (f *writerFixture) proxy(name, network, address string) string {
 	own := address + "-proxy"
 	if network == "tcp" {
@@ -207,7 +207,7 @@ func (f *writerFixture) mustRun(lines string) (stdout string) {
 	return stdout
 }
 
-// try runs a command line, and returns its exit code and stderr.
+// The try method runs a command line, and returns its exit code and stderr.
 func (f *writerFixture) try(line string) (code int, output string) {
 	code, _, output = f.alice.run(f.t.Context(), f.expand(line)...)
 	return code, output

@@ -25,7 +25,7 @@ var (
 	sideFile = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`)
 )
 
-// tree maps the path of each file under $dir to its content.
+// A tree maps the path of each file under $dir to the file's content.
 type tree map[string]string
 
 func (f *writerFixture) readTree() tree {
@@ -139,8 +139,8 @@ func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
 	return hit
 }
 
-// run resets $dir to the given files, runs the writer, and checks the resulting files. The "begin" callback turns the fault on,
-// and returns a function that turns the fault off.
+// The run method resets $dir to the given files, runs the writer, and checks the resulting files. The "begin" callback turns the
+// fault on, and returns a function that turns the fault off.
 func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
 	tr.writeTree(old)
 	end := begin()

@@ -42,7 +42,7 @@ func startNodeWith(t *testing.T, launcher []string, data string, flags ...string
 	return p
 }
 
-// start starts the node, and waits until it is ready. If stderr is not nil, it receives the server log.
+// The start method launches the node, and waits until it is ready. If stderr is not nil, it receives the server log.
 func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, flags ...string) {
 	t := p.t
 	t.Helper()
@@ -73,7 +73,7 @@ func (p *nodeProcess) stop(signal os.Signal) int {
 	return p.SignalAndWait(signal)
 }
 
-// acknowledged is an operation that a registry has acknowledged.
+// The type "acknowledged" is an operation that a registry has acknowledged.
 type acknowledged struct {
 	id  registry.ID
 	op  registry.OpID

@@ -144,7 +144,7 @@ func (g *proxiedGate) adminArgs(args ...string) []string {
 // club is a coalition that has published a comparison table, plus a wallet host that lists its offer.
 type club struct{ id, offer, offers, host string }
 
-// coalition starts the coalition and the wallet host on first use.
+// The coalition method starts the coalition and the wallet host on first use.
 func (f *proxyFixture) coalition() *club {
 	if f.club != nil {
 		return f.club
@@ -260,8 +260,8 @@ func (f *proxyFixture) download(address, token string) string {
 	return string(text)
 }
 
-// customer is a holder with purchases/2026.json at the first gate. The type's methods query the gates directly. A wallet command
-// would finish pending work, and could thereby hide a failure.
+// A customer is a holder with purchases/2026.json at the first gate. The type's methods query the gates directly, because a
+// wallet command would finish pending work, and could thereby hide a failure.
 type customer struct {
 	*person
 	fixture  *proxyFixture

@@ -52,8 +52,8 @@ func (tr *actionTrial) reset(prepare func(*proxyFixture) action) {
 	}
 }
 
-// done reports whether the action has taken effect. For a read-only action, that means printing the same output as without a
-// fault.
+// The method "done" reports whether the action has taken effect. For a read-only action, that means printing the same output as
+// without a fault.
 func (tr *actionTrial) done(got outcome) bool {
 	if tr.tookEffect == nil {
 		return got.stdout == tr.baseline.stdout
@@ -84,7 +84,7 @@ func (tr *actionTrial) validate(got outcome) {
 	}
 }
 
-// finish retries the action without a fault if its last attempt failed.
+// The finish method retries the action without a fault if the action's last attempt failed.
 func (tr *actionTrial) finish() {
 	if tr.failed != nil {
 		tr.validate(tr.fixture.try(tr.action, faultproxy.Rule{}))
@@ -109,10 +109,10 @@ func (o outcome) String() string {
 // A callSite is the call stack that sent a request. It identifies the same request in a retry, which may skip earlier requests.
 type callSite [64]uintptr
 
-// try runs an action once, with the given fault rule set on the proxy.
+// The try method runs an action once, with the given fault rule set on the proxy.
 func (f *proxyFixture) try(a action, rule faultproxy.Rule) outcome { return f.tryAt(a, rule, nil) }
 
-// tryAt is like try. If a call site is given, rule applies only to the requests from that site.
+// tryAt is like proxyFixture.try. If a call site is given, the rule applies only to the requests from that site.
 func (f *proxyFixture) tryAt(a action, rule faultproxy.Rule, only *callSite) outcome {
 	var mu sync.Mutex
 	var site callSite

@@ -57,8 +57,8 @@ func (c *realCountry) configure(name, words string, settings ...string) *configu
 	return s
 }
 
-// server writes the config file for the named kind of server. If the server belongs to an organisation, it also registers that
-// organisation.
+// The server method writes the config file for the named kind of server. If the server belongs to an organisation, the method
+// also registers that organisation.
 func (c *realCountry) server(name string) *configuredServer {
 	listens := "http: " + freeAddress(c.t)
 	ofOrganisation := func(setting, id string, settings ...string) *configuredServer {
@@ -113,13 +113,13 @@ func (s *configuredServer) addSetting(line string) {
 	writeText(s.country.t, s.config, textOf(s.config)+line+"\n")
 }
 
-// launch starts the server, and does not wait.
+// The launch method starts the server, and does not wait.
 func (s *configuredServer) launch(flags ...string) {
 	s.running = startCommand(s.country.t, nil, append([]string{s.words, "--config", s.config}, flags...)...)
 }
 
-// start launches the server if it is not running, and waits until it is ready. If needsOthers is set, the method waits only until
-// the database file exists.
+// The start method launches the server if it is not running, and waits until it is ready. If needsOthers is set, the method waits
+// only until the database file exists.
 func (s *configuredServer) start(flags ...string) {
 	t := s.country.t
 	t.Helper()

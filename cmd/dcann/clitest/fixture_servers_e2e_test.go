@@ -180,7 +180,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	}
 }
 
-// probe checks the health and metrics endpoints, and expects the certificate with this serial number.
+// The probe method checks the health and metrics endpoints, and expects the certificate with this serial number.
 func (s serverCase) probe(ready server.Addresses, serial int64) error {
 	patterns := map[string]string{ready.HTTP + s.probePrefix + "/livez": `^200 ok\n$`, ready.HTTP + s.probePrefix + "/readyz": `^200 ok\n$`,
 		ready.HTTP + "/metrics": `(?s)^200 .*\ndcann_certificate_expiry_timestamp_seconds.*\ndcann_ready 1\n`}

@@ -122,7 +122,7 @@ func (d *deployment) rezip(path string, change func(map[string]string)) string {
 	return path + ".again"
 }
 
-// export exports the vault on the laptop, and returns the path of the ZIP file.
+// The export method exports the vault on the laptop, and returns the path of the ZIP file.
 func (d *twoDevices) export() string {
 	d.laptop.mustRun("vault", "export", d.laptop.file("copy.zip"))
 	return d.laptop.file("copy.zip")

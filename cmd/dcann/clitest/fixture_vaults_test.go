@@ -126,7 +126,7 @@ func (v *testVault) serveGate(w http.ResponseWriter, r *http.Request) {
 	sendWithBody(w, answer, bytes.Replace(answer.Body.Bytes(), []byte(`"`+*hidden+`"`), []byte(`"other"`), 1))
 }
 
-// session logs in to a gate with the holder's key, bypassing the wallet.
+// The session method logs in to a gate with the holder's key, bypassing the wallet.
 func (p *person) session(d *twoDevices, v *testVault) *vault.Session {
 	owner, err := walletdir.ReadOwner(wallet.Dir(p.file("wallet")))
 	d.check(err)

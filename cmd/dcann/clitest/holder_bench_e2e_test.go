@@ -44,13 +44,13 @@ func (h *holderBench) file(names ...string) string {
 	return filepath.Join(h.dir, filepath.Join(names...))
 }
 
-// out runs a command, and returns its trimmed stdout.
+// The method "out" runs a command, and returns its trimmed stdout.
 func (h *holderBench) out(args ...string) string {
 	out, _, _ := h.run(args...)
 	return strings.TrimSpace(out)
 }
 
-// organisation registers and accredits an organisation.
+// The organisation method registers and accredits an organisation.
 func (h *holderBench) organisation(name string, flags ...string) registry.ID {
 	h.run("key", "new", "--out", name+".pem")
 	h.run("key", "new", "--out", name+"-sign.pem")
@@ -72,7 +72,7 @@ func (h *holderBench) serve(url, program string, args ...string) {
 	})
 }
 
-// gate registers a provider, and starts its gate.
+// The gate method registers a provider, and starts its gate.
 func (h *holderBench) gate(name string) (provider registry.ID, url string) {
 	address := testkit.FreeAddressOn(h, "127.0.0.1")
 	url = "http://" + strings.Replace(address, "127.0.0.1", "localhost", 1) + "/"
@@ -88,7 +88,7 @@ func (h *holderBench) signer(id registry.ID, keyID string, file ...string) grant
 	return grant.Signer{ID: id, KeyID: keyID, Key: key}
 }
 
-// holder creates a wallet in dir with the strand "purchases", and deposits the given number of grants for that strand.
+// The holder method creates a wallet in dir with the strand "purchases", and deposits the given number of grants for that strand.
 func (h *holderBench) holder(dir string, count int) (grants []*grant.Grant) {
 	id := registry.ID(h.out("wallet", "init", "--wallet", dir, "--sheet", dir+".sheet"))
 	h.run("vault", "add", "--wallet", dir, "purchases", "--class", purchases, "--provider", string(h.provider))

@@ -86,8 +86,8 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 		d.expectShopReads(unnamed, "revoked")
 		d.expectShopReads(kept, "shoes")
 
-		// Each of the two moves replaced the grant "kept" with a successor. The grants "unnamed" and "revoked" have been revoked.
-		// So has the successor that the phone issued for "revoked".
+		// Each of the two moves replaced the grant "kept" with a successor. Three grants have been revoked: the grant "unnamed",
+		// the grant "revoked", and the successor that the phone issued for the grant "revoked".
 		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }

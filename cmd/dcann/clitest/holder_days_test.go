@@ -22,7 +22,7 @@ func (e *emigrant) useRealWindow(country string) {
 	e.runLine("policy submit --yes --config ./%s/n1/node.yaml ./window.jwt", country)
 }
 
-// pass stops the nodes, advances virtual time by d, renews the root zone, and restarts the nodes.
+// The pass method stops the nodes, advances virtual time by d, renews the root zone, and restarts the nodes.
 func (e *emigrant) pass(d time.Duration) {
 	for _, node := range e.nodes {
 		node.SignalAndWait(os.Interrupt)

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json.
+// In these tests, the helper addHolder creates a holder with "shoes" in purchases/2026.json.
 
 // A move must not start if the old vault cannot list all files, because the unlisted files would be left behind.
 func TestMoveFailsIfOldVaultCannotListAllFiles(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json.
+// The helper addHolder creates a holder with "shoes" in purchases/2026.json.
 
 func TestVaultPutFailsIfNamedFileIsUnreadable(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {

@@ -170,8 +170,8 @@ func TestWalletCanResumeMoveOfEarlierRelease(t *testing.T) {
 	})
 }
 
-// The new vault has no versions from before the move. So if the time passed to "vault undelete --at" is before the move, the
-// command restores each file's oldest version.
+// The new vault has no versions from before the move. If the time passed to "vault undelete --at" is before the move, the command
+// therefore restores each file's oldest version.
 func TestUndeleteRestoresOldestVersionsIfTimePredatesMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

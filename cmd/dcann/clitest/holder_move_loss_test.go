@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// addHolder creates a holder with "shoes" in purchases/2026.json.
+// In these tests, the helper addHolder creates a holder with "shoes" in purchases/2026.json.
 
 // A file is corrupted at the old vault after a move has copied it. Cancelling the move must bring the good copy back.
 func TestCancelledMoveRepairsDamagedFile(t *testing.T) {

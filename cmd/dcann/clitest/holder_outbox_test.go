@@ -92,7 +92,8 @@ func (p *person) loseResponseAndRetry(args ...string) string {
 	return output
 }
 
-// TestSupersededWriteIsSignedAgainOnRetry repeats commands whose responses were lost, after the registry has accepted newer changes.
+// TestSupersededWriteIsSignedAgainOnRetry repeats commands whose responses were lost. Before each retry, the registry accepts
+// newer changes.
 func TestSupersededWriteIsSignedAgainOnRetry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, accreditation := devNode(t)
@@ -166,8 +167,8 @@ func TestRapidStatusChangesAreAllAccepted(t *testing.T) {
 	})
 }
 
-// The outbox is a file that holds a signed write until the registry has responded. These cases check when it is kept, reused and
-// removed.
+// The outbox is a file that holds a signed write until the registry has responded. These cases check when that file is kept,
+// reused and removed.
 func TestOutboxKeepsWriteUntilRegistryResponds(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T, *person){

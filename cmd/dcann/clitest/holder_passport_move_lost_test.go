@@ -133,8 +133,8 @@ func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
 		e.restore("xa")
 		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
 
-		// After another restore, the second closing is older than the country's new log. Lookups must still tolerate that
-		// closing.
+		// After another restore, the second operation that closed the passport is older than the country's new log. Lookups must
+		// still tolerate that operation.
 		e.backUp("xa")
 		e.restore("xa")
 		e.expectFound("xb")

@@ -16,9 +16,9 @@ func TestPassportMovesSurviveManyRandomRegistryRestores(t *testing.T) {
 	}
 }
 
-// This test needs the real clock. Resolvers compare a new log's timeline number with the time of the passport's closing, and the
-// test covers that check. In virtual time, a restored leader's first two entries fall into the same millisecond. The new log then
-// gets a random timeline number in the future, and resolvers skip the check.
+// This test needs the real clock. Resolvers compare a new log's timeline number with the time at which the old country closed the
+// passport, and the test covers that check. In virtual time, a restored leader's first two entries fall into the same
+// millisecond. The new log then gets a random timeline number in the future, and resolvers skip the check.
 func TestPassportMoveSurvivesRestoreOfMidTransferBackup(t *testing.T) {
 	t.Parallel()
 	j := newJourney(t)

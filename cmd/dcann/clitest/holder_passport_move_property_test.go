@@ -10,9 +10,10 @@ import "testing"
 //
 // The runs exclude these situations, which the holder cannot always repair:
 //   - The passport was created after the recovery point.
-//   - A restore falls between a transfer and its arrival.
-//   - A country loses the closing of a transfer, and also the passport's return.
-//   - A country loses an arrival, and the previous country has since purged the passport or received it back.
+//   - A restore happens after a transfer is signed, but before the passport arrives in the new country.
+//   - A country loses the entry that closed the passport after a transfer, and also loses the passport's return.
+//   - A country loses the passport's move into that country, and the previous country has since purged the passport or received
+//     it back.
 //   - A second restore loses a change that was made before the first restore was repaired.
 //     TestMoveIsRepeatableAfterBothCountriesAreRestored covers one such case.
 //   - The holder has replaced the strongest key since the backup, or uses a wallet that has not seen the last change.

@@ -27,8 +27,8 @@ func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
 		p.runLine("strand edit purchases --visibility granted")
 		p.expectGrants("live", "revoked")
 
-		// Undoing the change makes the strand private, but does not revoke the strand's open grant. Wallets of release 0.20.0 can
-		// also leave a strand in this state. Making the strand public again must not revive that grant.
+		// Undoing the passport's last change makes the strand private, but does not revoke the strand's open grant. Wallets of
+		// release 0.20.0 can also leave a strand in this state. Making the strand public again must not revive that grant.
 		open()
 		p.runLine("wallet recover --yes --keep-keys --undo %s --wallet ./other ./sheet", p.history(id).Lineage().Head)
 		p.expectGrants("live", "revoked", "strand-gone")
@@ -79,7 +79,8 @@ func TestMoveAbroadRevealsPrivateAcceptanceOnlyOnRequest(t *testing.T) {
 		host := e.runLine("org create --rotation ./next --sign-key ./online --name Host --role provider --endpoint https://host.example/")
 		e.runLine("org status --accreditation-key ./xa/accreditation.pem --status active %s", host)
 
-		// move creates a passport with a private strand, and returns its identifier and the command line that moves it abroad.
+		// The move function creates a passport with a private strand. It returns the passport's identifier, and the command line
+		// that moves the passport abroad.
 		move := func(isAccepted bool) (id, line string) {
 			id = e.runLine("passport create --rotation ./safe --id health --provider %s --path h", host)
 			if isAccepted {

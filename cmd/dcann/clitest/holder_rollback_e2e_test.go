@@ -18,7 +18,7 @@ import (
 // The holder starts with "shoes" in purchases/2026.json. The helper expectExport takes the content that this file must have in
 // the main export. Each further argument is a conflicting version of the file, which must be saved in an extra archive.
 
-// An export must not overwrite an earlier export if that one contains data that the vault has since lost.
+// An export must not overwrite an earlier export that contains data which the vault has since lost.
 func TestExportKeepsOldCopyAfterVaultRollbackOrOutage(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -126,7 +126,7 @@ func TestUploadDuringPassportCloseIsNotLost(t *testing.T) {
 		d.laptop.expectExit(program.ExitUnavailable, "nothing is deleted", closeArgs...)
 		d.phone.upload("purchases/between", "between")
 
-		// If "passport close" fails during the deletion, the strand stays frozen until the holder cancels the closing.
+		// If "passport close" fails during the deletion, the strand stays frozen until the holder runs "strand move --cancel".
 		d.oldVault.failRequests(http.MethodDelete, vault.PathPlaces)
 		d.laptop.expectExit(program.ExitUnavailable, "dcann strand move --cancel purchases", closeArgs...)
 		d.oldVault.intercept(nil)
@@ -142,7 +142,7 @@ func TestUploadDuringPassportCloseIsNotLost(t *testing.T) {
 	})
 }
 
-// "vault undelete" swaps a file with its previous version. A retry after a lost response must not swap it back.
+// "vault undelete" swaps a file with its previous version. A retry after a lost response must not swap the two versions back.
 func TestRetriedUndeleteRestoresSameVersion(t *testing.T) {
 	withTwoDevices(t, func(d *twoDevices) {
 		undelete := []string{"vault", "undelete", "purchases/2026.json"}

@@ -26,7 +26,7 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 		const pd = dpv.PersonalDataPrefix
 		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
 
-		// signIn approves the shop's sign-in, checks that the grant covers exactly the strands in want, and returns the grant ID.
+		// signIn approves the shop's sign-in, checks that the grant covers exactly the wanted strands, and returns the grant ID.
 		signIn := func(want string, flags ...string) grant.Name {
 			t.Helper()
 			time.Sleep(2 * time.Second) // grant timestamps are in whole seconds

@@ -21,9 +21,9 @@ type undoWay struct {
 	name   string
 	source string // the Go file that builds the undo operation
 
-	// undo reverses the operation "op" from a new device. The device's directory contains the files "sheet" and "safe.pem". The
-	// function first runs the command without saying which keys to keep, as a hasty user would. It then follows the program's
-	// advice.
+	// The "undo" callback reverses the operation "op" from a new device. The device's directory contains the files "sheet" and
+	// "safe.pem". The callback first runs the command without saying which keys to keep, as a hasty user would. It then follows
+	// the program's advice.
 	undo func(p *person, id, op string, wasThief bool)
 }
 

@@ -105,7 +105,7 @@ func TestGrantInUnknownFormatIsListedAndCanBeRevoked(t *testing.T) {
 		v := d.addVault("Vault")
 		p, id := d.addHolder(v)
 
-		// obscure makes the vault list a grant in a format that the wallet cannot parse.
+		// The function "obscure" makes the vault list a grant in a format that the wallet cannot parse.
 		obscure := func(name grant.Name) {
 			text := d.removeGrantFile(p, name)
 			v.intercept(rewriteResponses(vault.PathHolder, func(list string) string {

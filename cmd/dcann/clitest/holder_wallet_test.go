@@ -243,7 +243,7 @@ func TestRevokeWorksWhileRegistryIsDown(t *testing.T) {
 		p, _ := d.addHolder(d.addVault("Vault"))
 		g := d.approve(p)
 
-		// This caches the proof that the wallet uses once the registry is down.
+		// This command caches the proof that the wallet uses once the registry is down.
 		p.mustRun("passport", "check")
 
 		p.registryProxy.Close()

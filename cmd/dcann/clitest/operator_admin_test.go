@@ -89,7 +89,7 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 }
 
 // "dcann cluster check" reports a node that is down as "no answer", and not as diverged. For a diverged node, the command advises
-// the operator to rejoin it. That advice would be wrong for a node whose data is intact.
+// the operator to make the node rejoin the cluster. That advice would be wrong for a node whose data is intact.
 func TestUnreachableNodeIsNotReportedAsDiverged(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// In each case, the "nodes" field is the check result for n2 (n1 always has the hash "aa"). Stdout must end with the

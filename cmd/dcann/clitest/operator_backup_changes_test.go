@@ -228,7 +228,8 @@ func TestInterruptedReplayLeavesNoDataAndIsRepeatable(t *testing.T) {
 			}
 		}()
 
-		// Call run directly: n.run would sleep, and virtual time cannot advance while the pipe waits for its reader.
+		// Call the function run() directly. The method n.run would sleep, and virtual time cannot advance while the pipe waits
+		// for its reader.
 		var output strings.Builder
 		args := n.restoreArgs("--changes", copies, filepath.Join(n.dirWith(fullBackup), filepath.Base(fullBackup)))
 		code := run(ctx, args, strings.NewReader(""), &output, &output, nil)

@@ -231,7 +231,7 @@ func overwriteAll(dir string) error {
 	})
 }
 
-// restartable is a dcann command that runs in its own process, and can be stopped and started again.
+// A restartable is a dcann command that runs in its own process, and can be stopped and started again.
 type restartable struct {
 	*testing.T
 	fixture       serverFixture

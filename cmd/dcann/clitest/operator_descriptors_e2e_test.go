@@ -33,7 +33,7 @@ func TestIdleClientsDoNotExhaustDescriptors(t *testing.T) {
 
 	// Open more idle connections than the node has descriptors.
 	for i := range 700 {
-		client := http.Client{Transport: &http.Transport{}, Timeout: waitTimeout} // each keeps its connection
+		client := http.Client{Transport: &http.Transport{}, Timeout: waitTimeout} // each client keeps its connection
 		defer client.CloseIdleConnections()
 		res, err := client.Get(node.client.Base() + "/livez")
 		if err != nil {

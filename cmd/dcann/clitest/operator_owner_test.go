@@ -7,8 +7,8 @@ import (
 )
 
 // A company with a new name or LEI may have been sold. If the owner is the same, accrediting the change keeps the company's
-// grants. If the owner is new, it ends them. Every command must therefore refuse to accredit the change until the operator has
-// said whether the owner is the same.
+// grants. If the owner is new, accrediting the change ends those grants. Every command must therefore refuse to accredit the
+// change until the operator has said whether the owner is the same.
 func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)

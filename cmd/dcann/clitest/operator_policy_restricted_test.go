@@ -42,8 +42,8 @@ func TestRefusedPolicyUpdateSuggestsWorkingCommands(t *testing.T) {
 		p.runLine("policy new --country xa --key ./main --accreditation ./spare,./daily --service ./daily --out ./1.jwt")
 		p.serveLine("serve --data ./data --policy ./1.jwt --min-free 1MiB --admin off --http %s", address)
 
-		// rights runs "policy next", and returns the names of the new policy's accreditation keys. A restricted key's name ends
-		// in "?".
+		// The function "rights" runs "policy next", and returns the names of the new policy's accreditation keys. A restricted
+		// key's name ends in "?".
 		rights := func(args ...string) (keys string) {
 			p.mustRun(args...)
 			signed := rogue.Must(registry.ParseSignedPolicy([]byte(strings.TrimSpace(textOf(p.file("2.jwt"))))))

@@ -54,7 +54,7 @@ func BenchmarkQueue(b *testing.B) {
 	}
 	l.check(work.Wait())
 
-	// refill waits until the node's rate limit has recovered.
+	// The refill function waits until the node's rate limit has recovered.
 	refill := func() { time.Sleep(min(3*time.Second, time.Duration(b.N)*time.Millisecond)) }
 	refill()
 	queue, command, _ := l.run("org", "queue", "-o", "csv")

@@ -132,7 +132,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		description = string(rogue.Must(wire.Encode(who)))
 		p.resultOf("%s", successor).expect(program.ExitOK, `!"successor"`, keepsZoneKeys, "previous operator's keys with --drop-key")
 
-		// Nor is it a takeover if the successor has already signed a policy in the current log.
+		// Nor does a restore count as a takeover if the successor has already signed a policy in the current log.
 		p.runLine("policy next --key ./next.pem --out ./3.jwt")
 		p.runLine("policy submit --config ./alone.yaml ./3.jwt")
 		who.Timeline.Epoch = 0 // the timeline number of the real node's log

@@ -30,8 +30,8 @@ func (b zoneBoard) propose(entry string) commandResult {
 	return b.resultOf("zone propose --dir ./zone --reason r --decision %d --out ./%[1]d.json --country %s", b.decisions, entry)
 }
 
-// decide proposes, signs and publishes an entry. It returns the new zone's listing of xa. The proposal's output must match each
-// text in "says".
+// The decide method proposes, signs and publishes an entry. It returns the new zone's listing of xa. The proposal's output must
+// match each text in "says".
 func (b zoneBoard) decide(entry string, says ...string) *federation.Country {
 	b.t.Helper()
 	b.propose(entry).expect(program.ExitOK, says...)

@@ -41,7 +41,7 @@ type Sweeper struct {
 	Retention *grants.OldGrantPruner
 	Now       func() time.Time
 
-	// failedAt maps a job's key to the time.Time of the job's last failure. It is kept only in memory, so that a wrong clock
+	// failedAt maps a job's key to the time.Time of the job's last failure. The map is kept only in memory, so that a wrong clock
 	// cannot postpone a job forever.
 	failedAt sync.Map
 }
@@ -52,7 +52,8 @@ const retryJobAfter = 10 * time.Minute
 
 // RunAllDueMaintenance runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *Sweeper) RunAllDueMaintenance(ctx context.Context) error {
-	// This call refreshes the proven time. If it fails, the jobs that depend on that time wait.
+	// Refresh the provider's record, and with it the time of the last registry proof. If the refresh fails, the jobs that depend
+	// on that time wait.
 	_, _ = m.Provider.Record(ctx)
 
 	month, err := m.Meter.MonthDueForStorageScan(ctx)
@@ -88,8 +89,8 @@ func (m *Sweeper) expiryStages() []storewalk.Stage {
 	return append([]storewalk.Stage{m.dropExpired(rows.PrefixInvitation)}, m.Retention.ScanStages()...)
 }
 
-// DeleteExpiredSignInAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the assertions
-// of the last few minutes.
+// DeleteExpiredSignInAssertions deletes the rows of expired sign-in assertions. It is cheap, because the store holds only the
+// assertions of the last few minutes.
 func (m *Sweeper) DeleteExpiredSignInAssertions(ctx context.Context) error {
 	return storewalk.RunStages(ctx, []storewalk.Stage{m.dropExpired(rows.PrefixAssertion)})
 }

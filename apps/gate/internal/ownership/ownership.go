@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a copy of a gate from acting as the original (DESIGN.md, "Copies"). The two have different stores, but may have
-// the same bucket or upstream. A file that is garbage in one store can be live in the other.
+// This file keeps a copy of a gate from acting as the original (DESIGN.md, "Copies"). The copy and the original have different
+// stores, but may share a bucket or an upstream. A file that is garbage in one store can be live in the other.
 
 const (
 	heartbeatInterval = 10 * time.Second // the time between two renewals of the bucket's heartbeat
@@ -165,9 +165,9 @@ func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. However, if the gate that
-	// writes the heartbeat really shares this store, that gate will add this one to the store's owners. Stop watching the
-	// heartbeat as soon as that happens.
+	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. However, the heartbeat's writer
+	// may really share this store. In that case, the writer will add this gate to the store's owners. Stop watching the heartbeat
+	// as soon as this gate is an owner.
 	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)

@@ -61,7 +61,7 @@ func readHistory(t *rows.Txn, at rows.FileLocation, keys []string) *fileHistory 
 	return h
 }
 
-// apply applies one delete or undelete, in memory.
+// The apply method makes the changes for one delete or undelete, in memory only.
 func (h *fileHistory) apply(a journal.Entry) {
 	i := slices.IndexFunc(h.versions, func(v *pastVersion) bool { return v.row.File.Blob == a.Version })
 	switch {
@@ -77,9 +77,9 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// current normally returns the version with the highest counter. It returns the live version instead if there is one, and this
-// replay has not changed the version with the highest counter. The reason is that an earlier release may have undeleted the live
-// version without raising its counter.
+// The current method normally returns the version with the highest counter. However, if this replay has not changed that version,
+// the method prefers the live version, if there is one. An earlier release may have undeleted the live version without raising
+// its counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {
@@ -88,7 +88,7 @@ func (h *fileHistory) current() *pastVersion {
 	return latest
 }
 
-// store writes the versions back, and reports whether the live version changed.
+// The store method writes the versions back, and reports whether the live version changed.
 func (h *fileHistory) store(t *rows.Txn, at rows.FileLocation, tr *trash.Bin) (changed bool) {
 	if len(h.versions) == 0 {
 		return false

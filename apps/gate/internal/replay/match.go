@@ -97,8 +97,8 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 	})
 }
 
-// match calls apply for each row that has journal entries. It passes the row's key and the entries, newest first. One row's
-// entries may be split over several calls. The row may have changed since the scan.
+// The match method calls apply() for each row that has journal entries. It passes the row's key and the entries, newest first.
+// One row's entries may be split over several calls. The row may have changed since the scan.
 func (m *matcher) match(ctx context.Context, s rows.Store, apply func(key string, entries []journal.Entry) error) error {
 	if m.named == nil {
 		return nil

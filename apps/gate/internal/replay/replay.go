@@ -68,7 +68,7 @@ func (r *Replayer) Run(ctx context.Context, journals ...io.Reader) error {
 	return cmp.Or(err, badLine)
 }
 
-// read applies an entry that ends a grant or claims a folder. It queues any other entry in m.
+// The read method applies an entry that ends a grant or claims a folder. It queues any other entry in m.
 func (r *Replayer) read(ctx context.Context, m *matcher, e journal.Entry) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (r *Replayer) folderAndFiles(ctx context.Context, p rows.Folder, all []jour
 	return r.files(ctx, p, byName)
 }
 
-// block applies a customer's newest block or unblock, unless the account has a newer one.
+// The block method applies a customer's newest block or unblock, unless the account has a newer one.
 func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal.Entry) error {
 	return r.store.Update(ctx, passport, func(t *rows.Txn) error {
 		var a rows.Account
@@ -153,8 +153,8 @@ func (r *Replayer) block(ctx context.Context, passport registry.ID, last journal
 	})
 }
 
-// erase repeats a customer's erasure. If the erasure is already in progress, this method does nothing: maintenance.Sweeper will
-// finish the erasure, and also delete the files at an upstream.
+// The erase method repeats a customer's erasure. If the erasure is already in progress, this method does nothing:
+// maintenance.Sweeper will finish the erasure, and also delete the files at an upstream.
 func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journal.Entry) error {
 	var mustErase bool
 	err := r.store.View(ctx, func(t *rows.Txn) error {
@@ -164,9 +164,9 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 			return nil
 		}
 
-		// Keep a customer who rejoined after the erasure. A customer's alias includes the field Since, which is the time of
-		// joining. The entry therefore usually does not match a customer who rejoined. However, an earlier release leaves Since
-		// at 0. In that case, a folder that is newer than the erasure shows that the customer rejoined.
+		// Keep a customer who rejoined after the erasure. Usually the entry does not even match such a customer, because a
+		// customer's alias includes the time of joining (the field Since). However, an earlier release leaves that field at 0. In
+		// that case, a folder that is newer than the erasure shows that the customer rejoined.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.FoldersOf(passport), func(p rows.Folder) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
@@ -194,7 +194,7 @@ func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journ
 	})
 }
 
-// folder applies a folder's newest delete or undelete, unless the stored row is newer.
+// The folder method applies a folder's newest delete or undelete, unless the stored row is newer.
 func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry) error {
 	return r.store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		var current rows.Folder
@@ -270,7 +270,7 @@ func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge jo
 	return done, err
 }
 
-// files applies the entries for the files in a folder. byName is keyed by the alias of the file name.
+// The files method applies the entries for the files in a folder. The map byName is keyed by the alias of the file name.
 func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][]journal.Entry) error {
 	subject := p.JournalAlias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
@@ -326,7 +326,7 @@ func (r *Replayer) file(t *rows.Txn, at rows.FileLocation, versions []string, en
 	}
 }
 
-// remove drops the file's versions that are covered by an EntryRemove or an EntryPurge.
+// The remove method drops the file's versions that are covered by an EntryRemove or an EntryPurge.
 func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journal.Entry) bool {

@@ -26,7 +26,7 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 	}
 
 	changed, err := gd.replayFrom(ctx, offset, awaited)
-	// Store the same value under a new pointer. The changed pointer makes ReadWithRollbackCheck repeat any concurrent reads.
+	// Replace the state with an identical copy. The changed pointer makes ReadWithRollbackCheck repeat any concurrent reads.
 	gd.state.Store(new(*gd.state.Load()))
 	lineErr, damaged := errors.AsType[*journal.LineError](err)
 	if damaged {

@@ -14,9 +14,9 @@ import (
 
 // cleanStop is what a gate records in the store when it shuts down cleanly. The gate deletes the record at its next start.
 //
-// After a rollback, a record in the store proves nothing. The gate may have restarted and deleted the record, and the rollback
-// may have undone the deletion. A running gate therefore trusts only the records in Guard.stopped. It read those at its last
-// verification before the rollback.
+// After a rollback, a record in the store proves nothing. The stopped gate may have restarted and deleted the record, and the
+// rollback may have undone the deletion. A running gate therefore trusts only the records in Guard.stopped, which were read
+// during the last verification before the rollback.
 type cleanStop struct {
 	Time int64 // Unix time of the gate's last heartbeat in the store
 	Size int64 // size of the gate's journal, in bytes

@@ -213,8 +213,8 @@ func (gd *Guard) ReadWithRollbackCheck(ctx context.Context, read func() error) e
 	}
 }
 
-// EffectiveGrantState returns the state of a grant, adjusted for two things that its row does not show: a revocation or replacement
-// that the store failed to save, and the pause after a rollback.
+// EffectiveGrantState returns the state of a grant, adjusted for two things that its row does not show: a revocation or
+// replacement that the store failed to save, and the pause after a rollback.
 func (gd *Guard) EffectiveGrantState(grantName grant.Name, row *rows.Grant) grant.Deposit {
 	d := row.Deposit
 	if ending, ok := gd.pending.Load(grantName); ok && !row.IsRevokedOrReplaced() {
@@ -300,7 +300,8 @@ func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 	return nil
 }
 
-// internalRows is the store for the guard's own updates. They do not wait for a verification, and add no journal entries.
+// internalRows is the store for the guard's own updates. These updates do not wait for a verification, and add no journal
+// entries.
 type internalRows struct {
 	storage.Rows
 	stamps *stamps

@@ -56,8 +56,8 @@ func ReadMarkerFile(journalPath, journalID string) (marker LastRunMarker, _ erro
 		return marker, nil
 	}
 
-	// The next two checks fail if the file is unreadable or its text is invalid. Both return err, which is nil unless the read
-	// failed.
+	// The next two checks fail if the file is unreadable or its text is invalid. Both checks return err, which is nil unless the
+	// file was unreadable.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp
@@ -93,8 +93,8 @@ func (f LastRunMarker) encode(journalID string) []byte {
 	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.LineChecksum(sum+written))
 }
 
-// ReadMarkerFileOfJournal reads the journal's marker file. If there is no such file but the journal has entries, the gate must have had
-// customers, so LastWrite is set to UnknownLastWriteTime.
+// ReadMarkerFileOfJournal reads the journal's marker file. If that file is missing but the journal has entries, LastWrite is set
+// to UnknownLastWriteTime. The entries prove that the gate has had customers.
 func ReadMarkerFileOfJournal(j *journal.File) (LastRunMarker, error) {
 	marker, err := ReadMarkerFile(j.Path(), j.ID())
 	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }

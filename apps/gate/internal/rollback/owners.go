@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// The store lists its owners: the gates whose jobs may delete files. The list tells a database from a copy made with a tool such
-// as pg_dump. The copy has the same rows, but different gates run on it. A gate is identified by the ID of its revocation
-// journal.
+// The store lists its owners: the gates whose jobs may delete files. The list distinguishes the original database from a copy
+// made with a tool such as pg_dump. The copy has the same rows, but different gates run on it. A gate is identified by the ID of
+// its revocation journal.
 //
 // When an owner finds another gate's heartbeat in the store, it adds that gate to the list. No owner runs on a copy, so the
 // copy's gates are never added.

@@ -50,8 +50,8 @@ type LossHistory struct {
 	Incomplete int64 `cbor:",omitempty"`
 }
 
-// AddDataLossPeriod records a time span in which writes were lost, and merges it with any overlapping spans. The new span must end
-// after all recorded spans.
+// AddDataLossPeriod records a time span in which writes were lost, and merges it with any overlapping spans. The new span must
+// end after all recorded spans.
 func (r *LossHistory) AddDataLossPeriod(fromUnix, toUnix int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= fromUnix; last-- {
 		fromUnix = min(fromUnix, r.Lost[last][0])
@@ -96,8 +96,9 @@ func (r LossHistory) waitingSince() (last int64) {
 // therefore not purged until accounts.TrashRetention has passed since the returned time.
 func (r LossHistory) TrashPurgeSuspendedSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if all
-// the folders were created after it. A holder without folders gets all spans, since the folders themselves may have been lost.
+// DataLossPeriodsFor returns the recent spans in which the holder of the given folders may have lost writes. A span is omitted if
+// all the folders were created after it. A holder without folders gets all spans, since the folders themselves may have been
+// lost.
 func (r LossHistory) DataLossPeriodsFor(holderFolders []rows.Folder, now time.Time) (periods []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
@@ -296,14 +297,15 @@ func (gd *Guard) hasPending() bool {
 	return false
 }
 
-// heartbeat records in the store that this gate's journal is in use. It also records the offset up to which the store has the
-// journal's entries. Right after a replay, the caller passes afterReplay to edit the LossHistory row in the same transaction. At
-// other times, afterReplay is nil.
+// The heartbeat method records in the store that this gate's journal is in use. It also records how much of the journal the store
+// contains, as an offset. Right after a replay, the caller passes afterReplay to edit the LossHistory row in the same
+// transaction. At other times, afterReplay is nil.
 func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) error {
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
-	// Read these keys before the journal's size, so that entries beyond the stored offset keep their jobs.
+	// Read these keys before the journal's size. The jobs with these keys are deleted below, and an entry beyond the stored
+	// offset must keep its job.
 	journaledKeys := gd.journaledKeys
 	gd.mu.Unlock()
 

@@ -19,12 +19,13 @@ import (
 	"github.com/dcann/dcann/internal/fileowner"
 )
 
-// stamps detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter in the
-// store. Each writing transaction raises a stamp, and the gate remembers the new value. If a stored stamp is lower than the
-// remembered value, the store has lost commits. The Guard then replays the journal, the gate's file of revocations and deletions.
+// The stamps type detects a rollback of the store: a loss of committed writes, as after a database failover. A stamp is a counter
+// in the store. Each writing transaction raises a stamp, and the gate remembers the new value. If a stored stamp is lower than
+// the remembered value, the store has lost commits. The Guard then replays the journal, the gate's file of revocations and
+// deletions.
 //
-// A single stamp would serialise all transactions on one row. So each concurrent transaction uses its own stamp, in a numbered
-// slot. Slot 0 is for the Guard's own updates.
+// A single stamp would serialise all transactions on one row. Each concurrent transaction therefore uses its own stamp, in a
+// numbered slot. Slot 0 is for the Guard's own updates.
 //
 // To remember the stamps across restarts, the gate saves them in the marker file, a small file beside the journal.
 type stamps struct {
@@ -53,7 +54,7 @@ func (s *stamps) resume(last []int64) {
 	}
 }
 
-// open opens the marker file, and durably records in it which store the gate uses.
+// The open method opens the marker file, and durably records in that file which store the gate uses.
 func (s *stamps) open(path string) (err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
@@ -89,7 +90,7 @@ func (s *stamps) saveLoop(ctx context.Context) {
 	for {
 		select {
 		case <-s.changed:
-			_ = s.save() // the next change tries again
+			_ = s.save() // the save is retried after the next change
 		case <-ctx.Done():
 			return
 		}
@@ -109,7 +110,7 @@ func (s *stamps) snapshot() (seen []int64, restored int64) {
 	return slices.Clone(s.seen), s.restored
 }
 
-// change runs fn under the mutex, and wakes saveLoop.
+// The change method runs fn under the mutex, and wakes saveLoop.
 func (s *stamps) change(fn func()) {
 	s.mu.Lock()
 	fn()
@@ -171,8 +172,8 @@ func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	return false
 }
 
-// forget resets each remembered stamp that has not changed since the "seen" snapshot. Call it only after the rollback has been
-// recorded in the store.
+// The forget method resets each remembered stamp that has not changed since the "seen" snapshot. Call it only after the rollback
+// has been recorded in the store.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {
 		for slot, stamp := range seen {
@@ -187,7 +188,7 @@ func (s *stamps) forget(seen []int64, restored int64) {
 // errRolledBack means that an update did not run, because it found a lower stamp than expected.
 var errRolledBack = errors.New("the gate's store has gone back to an earlier state, so the write was not made")
 
-// update runs fn in a transaction, and raises the slot's stamp if fn writes.
+// The update method runs fn in a transaction, and raises the slot's stamp if fn writes.
 func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error) error {
 	s.mu.Lock()
 	seen := s.seen[slot]

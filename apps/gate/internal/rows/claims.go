@@ -40,8 +40,8 @@ const (
 func (c FolderClaim) IsInForce() bool { return c.State != "" && c.State != ClaimReleased }
 
 // UpstreamFolderAlias returns the hashed path that replaces an upstream folder's name in the journal. The path lists the hashes
-// of the folder's ancestors, and then the folder's own hash. A folder's alias is therefore a prefix of the aliases of its
-// subfolders, and of no others.
+// of the folder's ancestors, and then the folder's own hash. One alias is therefore a prefix of another only if the first folder
+// contains the second.
 func UpstreamFolderAlias(folder string) string {
 	var hashes []string
 	for above := range PathPrefixes(folder + "/") {
@@ -50,7 +50,7 @@ func UpstreamFolderAlias(folder string) string {
 	return strings.Join(hashes, "/")
 }
 
-// ClaimOnFolder returns a passport's claim on an upstream folder. Its State is empty if none is stored.
+// ClaimOnFolder returns a passport's claim on an upstream folder. If no claim is stored, the result's State is empty.
 func (t *Txn) ClaimOnFolder(passport registry.ID, upstreamFolder string) FolderClaim {
 	c := FolderClaim{Customer: PassportAlias(passport), Folder: UpstreamFolderAlias(upstreamFolder)}
 	t.Get(c.Key(), &c)

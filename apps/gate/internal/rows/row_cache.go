@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// Each data request reads the same few rows, and decoding them costs more than reading them, so decoded rows are cached.
+// Decoded rows are cached. Each data request reads the same few rows, and decoding a row costs more than reading it.
 const (
 	cacheSlots       = 1 << 12
 	maxCachedRowSize = 2 << 10 // a larger row is decoded each time

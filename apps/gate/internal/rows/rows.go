@@ -149,7 +149,7 @@ type Account struct {
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last folder
 	Erasing           bool  `cbor:",omitempty"`
-	Live, Held        Usage // Held is Live plus the trash
+	Live, Held        Usage // the field Held counts the live data and the trash
 	Grants            int64 // number of live or paused grants
 	// Day is the day of the last grant upload, counted from 1970. Deposits is the number of uploads on that day.
 	Day, Deposits int64
@@ -160,7 +160,8 @@ type Account struct {
 
 func (Account) validUnchecked([]byte) bool { return true }
 
-// FailClosed blocks the customer until the provider unblocks them. It also makes the gate fetch the keys from the registry again.
+// FailClosed blocks the customer until the provider lifts the block. It also makes the gate fetch the account's keys from the
+// registry again.
 func (a *Account) FailClosed() {
 	a.Blocked = true
 	a.Customer = true
@@ -210,8 +211,8 @@ type Folder struct {
 // BelongsTo reports whether the folder belongs to this passport and is not deleted.
 func (p Folder) BelongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
-// JournalAlias returns the hash that identifies the folder in the revocation journal. It includes the creation time, so a later folder
-// at the same path has a different alias.
+// JournalAlias returns the hash that identifies the folder in the revocation journal. The hash includes the creation time, so a
+// later folder at the same path has a different alias.
 func (p Folder) JournalAlias() string {
 	return HashedAlias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
@@ -269,8 +270,8 @@ type LostFileVersions struct{ Delete, Undelete int64 }
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
 func (f *File) FailClosed() { *f = File{} }
 
-// AccountCounterAtWrite returns the account's counter at the time this version was stored. For a file of an earlier release, which
-// has no counter, it returns the modification time in microseconds.
+// AccountCounterAtWrite returns the account's counter at the time this version was stored. A file stored by an earlier release
+// has no counter, so the method returns that file's modification time in microseconds.
 func (f File) AccountCounterAtWrite() int64 {
 	return cmp.Or(f.Counter, time.Unix(f.Modified, 0).UnixMicro())
 }

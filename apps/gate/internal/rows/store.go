@@ -56,7 +56,7 @@ type Txn struct {
 	toNotify []registry.ID // companies for Store.NoticeQueue
 }
 
-// run calls fn. A storage failure takes precedence over fn's error, because the failure may have caused that error.
+// The run method calls fn. A storage failure takes precedence over fn's error, because the failure may have caused that error.
 func (t *Txn) run(fn func(*Txn) error) error {
 	err := fn(t)
 	return cmp.Or(t.Err(), err)
@@ -146,8 +146,8 @@ type RawValue = cbor.RawMessage
 // PageSize is the number of rows that are read or changed at once.
 const PageSize = 1000
 
-// ForEachRow calls fn for every row with the prefix, and stops at the first error. fn runs outside any transaction, so it may use the
-// store.
+// ForEachRow calls fn for every row with the prefix, and stops at the first error. The callback runs outside any transaction, so
+// it may use the store.
 func ForEachRow[V any](ctx context.Context, s Store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
 		batch, err := ReadPage[V](ctx, s, prefix, after, PageSize)

@@ -28,8 +28,8 @@ func (t *Txn) SubscribeGrantToFolders(grantName grant.Name, c *grant.Content) {
 	}
 }
 
-// UnsubscribeGrantFromFolders undoes SubscribeGrantToFolders. Changes that were already counted stay in the grant feed, because a company that polls
-// late must still learn of a change made before the grant was replaced.
+// UnsubscribeGrantFromFolders undoes SubscribeGrantToFolders. Changes that were already counted stay in the grant feed, because a
+// company that polls late must still learn of a change made before the grant was replaced.
 func (t *Txn) UnsubscribeGrantFromFolders(grantName grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.Delete(prefixSubscriber + path + " " + string(grantName))
@@ -48,8 +48,8 @@ func (t *Txn) subscribersOf(at FileLocation) (keys []string) {
 	return keys
 }
 
-// RecordFileChange records a file's write or deletion as a pending change for each subscribed grant. The caller holds the holder's
-// lock.
+// RecordFileChange records a file's write or deletion as a pending change for each subscribed grant. The caller must hold the
+// lock of the file's holder.
 func (t *Txn) RecordFileChange(location FileLocation) {
 	for _, key := range t.subscribersOf(location) {
 		var n int64
@@ -72,8 +72,8 @@ func (s Store) RecordFileChange(ctx context.Context, location FileLocation) erro
 	return s.Update(ctx, location.Holder, func(t *Txn) error { t.RecordFileChange(location); return nil })
 }
 
-// AllocateListKey returns the key for the next item in a party's list of receipts or changes. listPrefix identifies the list. The
-// list's last cursor is stored under listPrefix + "~".
+// AllocateListKey returns the key for the next item in a party's list of receipts or changes. The argument listPrefix identifies
+// the list. The list's last cursor is stored under listPrefix + "~".
 //
 // The caller holds that party's lock, which makes cursors rise in commit order. A client that resumes from a cursor therefore
 // skips nothing. Cursors are times, so they keep rising after a restore.

@@ -45,7 +45,7 @@ func (s *Spool) AppendLine(partition uint32, line string) error {
 	return nil
 }
 
-// spill moves all buffers to the file.
+// The spill method moves all buffers to the file.
 func (s *Spool) spill() (err error) {
 	if s.file == nil {
 		if s.file, err = os.CreateTemp(s.Dir, "dcann-gate-spool-"); err != nil {

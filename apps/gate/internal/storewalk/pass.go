@@ -137,7 +137,7 @@ func (r *Runner) StartOrResume(ctx context.Context) error {
 	return fmt.Errorf("the pass %s: %w", r.Name, err)
 }
 
-// claim takes the lease, if there is work that no other gate is doing.
+// The claim method takes the lease, if there is work that no other gate is doing.
 func (r *Runner) claim(ctx context.Context) (bool, error) {
 	r.stored = PassState{}
 	if _, err := r.Store.Read(ctx, rows.PrefixPass+r.Name, &r.stored); err != nil {
@@ -196,7 +196,7 @@ func (r *Runner) step(ctx context.Context, after string, items int) error {
 	return ctx.Err()
 }
 
-// save stores the row and renews the lease, unless another gate or a rollback has changed the row.
+// The save method writes the row and renews the lease, unless another gate or a rollback has changed the row.
 func (r *Runner) save(ctx context.Context) error {
 	r.row.Lease = rows.TaskLease{Journal: r.Journal, Renewed: r.Now().Unix()}
 	return r.write(ctx)

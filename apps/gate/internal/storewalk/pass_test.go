@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/apps/storage/boltdb"
 )
 
-// countingPass returns a pass (a resumable background scan) over 1,000 pages. It is due once, and counts the pages that it visits.
+// countingPass returns a pass (a resumable background scan) over 1,000 pages. The pass is due once, and counts the pages that it
+// visits.
 func countingPass(visits *int) Pass {
 	count := func(_ context.Context, after string, step ProgressFunc) error {
 		done, _ := strconv.Atoi(after)

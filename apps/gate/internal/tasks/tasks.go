@@ -66,7 +66,8 @@ func (q *Queue) RunTasks(ctx context.Context, run func(ctx context.Context, key 
 	}
 }
 
-// begin returns a key's channel for its first run. That run covers all triggers so far, so begin empties the channel.
+// The begin method returns a key's channel for the key's first run. It empties the channel, because that run covers all triggers
+// so far.
 func (q *Queue) begin(key string) <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -21,7 +21,7 @@ const HowToFindGrantID = "A grant's name is the parameter 'grant' of the wallet'
 	"It is not the grant's text, its jti, or a hash of its whole text"
 
 // BearerToken is the content of an access token. It states that the client has proved possession of the key. The token allows
-// nothing by itself: each request checks the grant and the key again.
+// nothing by itself: the gate checks the grant and the key again for each request.
 type BearerToken struct {
 	Scope   vault.Scope
 	client  registry.ID

@@ -23,7 +23,8 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 		return grant.Deposit{}, false
 	}
 
-	// Txn.Get is not used, because it reports a damaged row as revoked. The company would then delete the data of a live grant.
+	// Txn.Get is not used, because it reports a damaged row as revoked. That report would make the company delete the data of a
+	// live grant.
 	var row rows.Grant
 	key := rows.PrefixGrant + string(name)
 	value, found := t.GetBytes(key)

@@ -42,7 +42,7 @@ type cachedSecrets struct {
 	state *rollback.RestoreState // the guard's state when the read began
 }
 
-// load reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.
+// The load method reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.
 func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 	var fresh cachedSecrets
 	err := ts.Guard.ReadWithRollbackCheck(ctx, func() error {
@@ -61,8 +61,8 @@ func (ts *Secrets) load(ctx context.Context) (rows.StoreInfo, error) {
 	return fresh.row, nil
 }
 
-// change edits the stored rows.StoreInfo row. Before the edit, it records any newly reported key thefts and upgrades the row's
-// format. If there is a new theft, it also revokes all secrets.
+// The change method edits the stored rows.StoreInfo row. Before the edit, it records any newly reported key thefts and upgrades
+// the row's format. If there is a new theft, it also revokes all secrets.
 func (ts *Secrets) change(ctx context.Context, edit func(*rows.StoreInfo)) error {
 	return ts.Store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
 		var row rows.StoreInfo

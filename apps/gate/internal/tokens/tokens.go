@@ -152,7 +152,7 @@ func (tk *Service) allowedNow(ctx context.Context, name grant.Name, key jws.Mult
 	return detail, nil
 }
 
-// authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.
+// authenticate checks the signature of an assertion, marks the assertion as used, and returns the signer's key.
 func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a *grant.Assertion,
 	scope vault.Scope) (jws.Multikey, error) {
 	var known rows.Account
@@ -169,9 +169,9 @@ func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a 
 	// The verify function checks the assertion against the newest known keys, from the registry record p or from the client's
 	// account.
 	//
-	// If the check fails and p has no recent proof, the error reports only the missing proof. This hides whether the client has
-	// an account. If p.Missing is set, however, verify returns the check's own error. Only clients with an account can have
-	// p.Missing set.
+	// If the check fails and p has no recent proof, the error reports only the missing proof. That error does not reveal whether
+	// the client has an account. The exception is a record with p.Missing set, for which the function returns the check's own
+	// error. Only clients with an account can have p.Missing set.
 	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {
@@ -184,8 +184,8 @@ func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a 
 		return key, err
 	}
 
-	// A company with an account is first checked against the cached record. A holder's record is always fetched anew, so that the
-	// gate rejects a thief as soon as the holder has replaced the stolen key and signed in.
+	// If a company has an account, check its assertion against the cached record first. A holder's record is always fetched anew,
+	// so that the gate rejects a thief as soon as the holder has replaced the stolen key and signed in.
 	if found && scope != vault.ScopeHolder {
 		if key, err := verify(tk.Lookups.LookUpNoOlderThanAccount(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
@@ -236,7 +236,7 @@ func notAuthenticated(err error, scope vault.Scope) error {
 	return err
 }
 
-// spend marks an assertion as used, so that no gate of the provider accepts it again.
+// The spend method marks an assertion as used, so that none of the provider's gates accepts it again.
 func (tk *Service) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
 	key := rows.PrefixAssertion + jws.EncodeBase64(sum[:18])

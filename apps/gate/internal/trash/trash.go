@@ -34,8 +34,8 @@ type Bin struct {
 	ByInvitation bool // a new customer needs an invitation from the provider
 }
 
-// keep moves the named file of folder p into the trash. If the name is empty, it moves the folder itself. It returns the ID to
-// pass to Undelete.
+// The keep method moves the named file of folder p into the trash. If the name is empty, the method moves the folder itself. It
+// returns the ID to pass to Undelete.
 func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id string) {
 	now := tr.Now()
 	id = rows.TimeKey(now) + rows.RandomName()[:8]
@@ -208,9 +208,9 @@ func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account,
 // ErrPurgeOnHold means that purges are suspended: see Bin.PurgeItem.
 var ErrPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// PurgeItem permanently removes an item from the trash. The key is passport + "/" + ID. The wasRequested flag is false if the item has
-// merely expired. Purge returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet replayed, because
-// that journal may undelete the item.
+// PurgeItem permanently removes an item from the trash. The key is passport + "/" + ID. The wasRequested flag is false if the
+// item has merely expired. PurgeItem returns ErrPurgeOnHold if the store has recently lost writes and a journal is not yet
+// replayed, because that journal may undelete the item.
 //
 // Only a requested purge goes into the journal. A replay must not remove a version that merely expired, because after a restore
 // from a backup that version may be the newest one left.

@@ -29,7 +29,7 @@ type Limiter struct {
 
 const maxConcurrentUploads = 32 // per client key
 
-// add changes a client's number of running uploads by n. It reports false if that would exceed the limit.
+// The add method changes a client's number of running uploads by n. It returns false if the new number would exceed the limit.
 func (us *Limiter) add(client jws.Multikey, n int) bool {
 	us.mu.Lock()
 	defer us.mu.Unlock()
