@@ -21,7 +21,7 @@ type earlyTimestamp struct {
 	newRoot  bool   // the source has a newer root, so the prefetched timestamp may be outdated
 }
 
-// withEarlyTimestamp wraps from in an earlyTimestamp for a single refresh. Call stop when the refresh ends.
+// withEarlyTimestamp wraps a source in an earlyTimestamp for a single refresh. Call the returned function when the refresh ends.
 func withEarlyTimestamp(ctx context.Context, from Source) (_ Source, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	s := &earlyTimestamp{Source: from, ctx: ctx}
@@ -51,8 +51,8 @@ func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, 
 	return file, err
 }
 
-// connected starts the early timestamp request if the connection uses HTTP/2. With HTTP/1.1, the request would have to wait for a
-// second connection.
+// The method connected starts the early timestamp request if the connection uses HTTP/2. With HTTP/1.1, the request would have to
+// wait for a second connection.
 func (s *earlyTimestamp) connected(info httptrace.GotConnInfo) {
 	conn, isTLS := info.Conn.(*tls.Conn)
 	if !isTLS || conn.ConnectionState().NegotiatedProtocol != "h2" {

@@ -106,7 +106,7 @@ func (fx *fixture) must(err error) {
 	}
 }
 
-// wantError fails the test unless err has this kind and contains text.
+// wantError fails the test unless err has the given kind and contains the given text.
 func (fx *fixture) wantError(err, kind error, text string) {
 	fx.Helper()
 	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {
@@ -139,7 +139,7 @@ func (fx *fixture) runKeeper() error {
 	return board.RenewTimestamp(fx.Context(), fx.dir, fx.keeper, fx.keys["online"], fx.now)
 }
 
-// published returns the zone in the board's directory, or nil if there is none.
+// The method published returns the zone in the board's directory, or nil if there is none.
 func (fx *fixture) published() *federation.Zone {
 	z, _ := board.OpenPublishedZone(fx.dir, nil)
 	return z
@@ -166,7 +166,7 @@ func (fx *fixture) setStatus(s federation.Status) {
 	fx.must(fx.publish(p, "anna", "cleo"))
 }
 
-// backup copies the board's directory, and returns a function that restores the copy.
+// The method backup copies the board's directory, and returns a function that restores the copy.
 func (fx *fixture) backup() (restore func()) {
 	copied := fx.TempDir()
 	fx.must(os.CopyFS(copied, os.DirFS(string(fx.dir))))

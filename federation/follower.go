@@ -67,8 +67,8 @@ type Follower struct {
 	unguarded http.RoundTripper // can reach any address; used for Config.Sources and test networks
 	guarded   http.RoundTripper // can reach only public addresses; used for the addresses in the zone
 
-	zone        atomic.Pointer[Zone]    // stored only under mu
-	wake        chan struct{}           // Hurry sends on it to wake Run
+	zone        atomic.Pointer[Zone]    // written only while mu is held
+	wake        chan struct{}           // Hurry sends on this channel to wake Run
 	outdated    atomic.Bool             // Hurry was called since the last refresh began
 	copyErr     atomic.Pointer[error]   // see CopyError
 	sourceErrs  atomic.Pointer[[]error] // see SourceErrors
@@ -77,7 +77,7 @@ type Follower struct {
 
 	// mu is held together with the directory's lock. It is never held during a fetch from a source.
 	mu sync.Mutex
-	// roots holds every root from the pinned one to the newest trusted one. The directory may lack some of them.
+	// The field "roots" holds every root from the pinned one to the newest trusted one. The directory may lack some of them.
 	roots memorySource
 }
 
@@ -190,7 +190,7 @@ func (f *Follower) pollSources(ctx context.Context, stopAtFresh bool) []error {
 	return errs
 }
 
-// refusal is a source's response with status 429.
+// A refusal is a source's response with status 429.
 type refusal struct {
 	err error
 	at  time.Time
@@ -373,7 +373,8 @@ func (f *Follower) Run(ctx context.Context, refreshInterval time.Duration, onRef
 	}
 }
 
-// interval returns the delay before the next refresh: the given interval, or less while a source is unusable.
+// The method interval returns the delay before the next refresh. That is the "every" argument, or less while a source is
+// unusable.
 func (f *Follower) interval(every time.Duration) time.Duration {
 	if errors.Join(f.SourceErrors()...) != nil {
 		return min(every, sourceRetryInterval)
@@ -421,7 +422,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 		Version:  z.Version,
 		Stale:    !z.Timestamp().Expires.After(now),
 		Behind:   f.Hurry,    // called if the registry may have a newer zone
-		IsNewest: f.isNewest, // the resolver calls it if the registry uses a key that z does not list
+		IsNewest: f.isNewest, // the resolver calls this function if the registry uses a key that z does not list
 	}
 	r.Signers, err = z.Signers(c)
 	return r, err

@@ -76,8 +76,8 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 	}{body, res.Body}, nil
 }
 
-// checkResponse returns nil if a response could be a file of the zone. It detects an HTML page mainly by the first
-// bytes of body, because many hosts serve JSON files with a wrong media type.
+// checkResponse returns nil if a response could be a file of the zone. It detects an HTML page mainly by the first bytes of the
+// body, because many hosts serve JSON files with a wrong media type.
 func checkResponse(res *http.Response, body *bufio.Reader) error {
 	switch to := res.Header.Get("Location"); {
 	case res.StatusCode == http.StatusNotFound:

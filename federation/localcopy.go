@@ -73,7 +73,7 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 	return do(lockErr)
 }
 
-// load reads the trusted roots and the zone from the directory (TUF 5.2). The caller holds f.mu.
+// The method load reads the trusted roots and the zone from the directory (TUF 5.2). The caller holds f.mu.
 func (f *Follower) load() error {
 	ctx := context.Background()
 	d := f.config.Dir
@@ -178,8 +178,8 @@ func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 	})
 }
 
-// store writes files to the local copy. It writes nothing if lockErr is set, because the directory could not be locked. The error
-// wraps ErrNotStored.
+// The method store writes files to the local copy. If lockErr is set, the directory could not be locked, and nothing is written.
+// The error wraps ErrNotStored.
 func (f *Follower) store(lockErr error, files []File) error {
 	err := lockErr
 	if err == nil {

@@ -35,7 +35,7 @@ func (fx *fixture) rotateLog() {
 	fx.publishCountryChange(func(c *federation.Country) { c.Logs = append(c.Logs, federation.Log{Key: fx.registry.VerifierKey()}) })
 }
 
-// wantAnswer fails the test unless a lookup succeeded and its stale flag equals want.
+// wantAnswer fails the test unless a lookup succeeded and its Stale flag has the expected value.
 func (fx *fixture) wantAnswer(want bool, r *resolver.Result, err error) {
 	fx.Helper()
 	if err != nil || r.Proof.Stale != want {

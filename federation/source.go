@@ -58,7 +58,7 @@ func Read(ctx context.Context, source Source, fileName string) ([]byte, error) {
 // unknownLength is passed to readAtMost when no signed metadata gives the file's length.
 const unknownLength = 0
 
-// readAtMost is like Read, but also rejects a file that is longer than length, which comes from signed metadata.
+// readAtMost is like Read, but also rejects a file that exceeds the given length. That length comes from signed metadata.
 func readAtMost(ctx context.Context, from Source, name string, length int64) ([]byte, error) {
 	limit := MaxRole
 	if strings.HasSuffix(name, Target) {
@@ -87,7 +87,7 @@ func readAtMost(ctx context.Context, from Source, name string, length int64) ([]
 // Dir is a directory with the files of a zone.
 type Dir string
 
-// Open implements Source. It opens only names that a zone's files can have, so name may be untrusted input.
+// Open implements Source. It opens only names that a zone's files can have, so the name may come from untrusted input.
 func (d Dir) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	if !fileName.MatchString(name) {
 		return nil, fs.ErrNotExist

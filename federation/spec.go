@@ -11,8 +11,9 @@ import (
 // (TUF). Its kind is Unverifiable.
 var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
-// refusedFile converts go-tuf's error for a rejected file into an Unverifiable error. go-tuf supports only major version 1 of
-// TUF, and its error does not distinguish a later version from corruption. refusedFile therefore reads the file's spec_version.
+// refusedFile converts the error with which go-tuf rejected a file into an Unverifiable error. The go-tuf library supports only
+// major version 1 of TUF, and its error does not distinguish a later version from corruption. To tell them apart, refusedFile
+// reads the file's spec_version.
 func refusedFile(name string, text []byte, err error) error {
 	var file struct {
 		Signed struct {

@@ -32,7 +32,7 @@ import (
 //   - The timestamp may be requested before the root is checked, but is used only after that check (earlytimestamp.go).
 //   - Consistent snapshots are required (5.3.12), and delegations are not followed (5.6.7).
 
-// update is one run of the TUF client workflow against one source. Numbers such as 5.1 are steps in the TUF specification.
+// An update is one run of the TUF client workflow against one source. Numbers such as 5.1 are steps in the TUF specification.
 type update struct {
 	start   time.Time // 5.1: every check uses this one time
 	roots   []File    // 5.2: from the pinned root to the newest trusted one; step 5.3 appends to it
@@ -40,7 +40,8 @@ type update struct {
 	from    Source
 }
 
-// run returns the zone to trust from now on, which may be u.current. u.roots are valid even if run fails.
+// The method run returns the zone to trust from now on, which may be u.current. The roots in u.roots are valid even if the method
+// fails.
 func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := u.updateRoot(ctx); err != nil {
 		return nil, err
@@ -174,7 +175,7 @@ func Open(ctx context.Context, trustedRoot []byte, source Source) (*Zone, error)
 	return r.loadRest(ctx)
 }
 
-// loader fetches the files that belong to one root. go-tuf verifies their signatures, hashes and versions.
+// A loader fetches the files that belong to one root. The go-tuf library verifies their signatures, hashes and versions.
 type loader struct {
 	trusted *trustedmetadata.TrustedMetadata
 	from    Source
@@ -203,7 +204,8 @@ func (r *loader) root() Role {
 	return Role{metadata.ROOT, r.trusted.Root.Signed.Version, r.trusted.Root.Signed.Expires, BoardValidity}
 }
 
-// fetchFile fetches a file of at most length bytes, and adds it to r.files if verify accepts it.
+// fetchFile fetches a file that must not exceed the given length. It adds the file to r.files if the "verify" function accepts
+// it.
 func (r *loader) fetchFile(ctx context.Context, name string, length int64, verify func([]byte) error) error {
 	text, err := readAtMost(ctx, r.from, name, length)
 	if err != nil {

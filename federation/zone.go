@@ -41,7 +41,7 @@ type Zone struct {
 	Roles   [4]Role // root, targets, snapshot, timestamp
 
 	files []File // countries.json, targets, snapshot and timestamp, in this order
-	// signers caches a *proof.Trust for each country. Zones with the same Version share the cache.
+	// The field "signers" caches a *proof.Trust for each country. Zones with the same Version share the cache.
 	signers *sync.Map
 }
 
@@ -121,14 +121,14 @@ func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 	return cached.(*proof.Trust), nil
 }
 
-// ever implements proof.Zone.Ever. It returns all log keys that a country has ever had, or nil for an unknown country.
+// The method ever implements proof.Zone.Ever. It returns all log keys that a country has ever had, or nil for an unknown country.
 func (z *Zone) ever(code registry.Country) *proof.Trust {
 	c := z.Find(code)
 	if c == nil {
 		return nil
 	}
 
-	known, ok := z.signers.Load("ever " + code) // Signers uses the same cache, so this key has a prefix
+	known, ok := z.signers.Load("ever " + code) // the prefix is needed because Zone.Signers uses the same cache
 	if !ok {
 		trust, _ := proof.ParseLogs([]byte(c.EverLines())) // cannot fail: Countries.Validate has parsed the same lines
 		known, _ = z.signers.LoadOrStore("ever "+code, trust)
@@ -192,7 +192,7 @@ func (d Dir) HasRoot(rootFile []byte) bool {
 	return err == nil && Digest(stored.Root.Signed) == Digest(wanted.Root.Signed)
 }
 
-// recoverMalformed turns a panic into an error, and must be deferred. go-tuf panics on some files with null fields.
+// recoverMalformed turns a panic into an error, and must be deferred. The go-tuf library panics on some files with null fields.
 func recoverMalformed(err *error) {
 	if p := recover(); p != nil {
 		*err = unverifiable("a file of the zone lacks a required field: %v", p)

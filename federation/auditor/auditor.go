@@ -73,7 +73,7 @@ type Auditor struct {
 	preferred int                // index of the node to try first, modulo the number of nodes
 }
 
-// status is the state that an Auditor shares with its mirrors. Its fields are atomic, so it needs no lock.
+// The type status holds the state that an Auditor shares with its mirrors. Its fields are atomic, so it needs no lock.
 type status struct {
 	progress       atomic.Pointer[AuditProgress]
 	timelineNumber atomic.Uint64 // timeline number of the registry's newest published log
@@ -194,7 +194,7 @@ func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 	return err
 }
 
-// published fetches a node's published checkpoint, including its cosignatures, and verifies the log's signature.
+// The method published fetches a node's published checkpoint, including its cosignatures, and verifies the log's signature.
 func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
 	signed, err := node.Checkpoint(ctx)
 	// Report every error as Unavailable, because an error from one node must not end the audit.

@@ -35,7 +35,7 @@ type fixture struct {
 }
 
 // newFixture returns a registry with a policy, a provider, a passport and the passport's strand. These four subjects take up six
-// leaves. The registry's Seal method adds a leaf, and returns a handler that serves the log as of that leaf.
+// leaves. The registry's SealAndSnapshot method adds a leaf, and returns a handler that serves the log as of that leaf.
 func newFixture(t testing.TB) *fixture {
 	f := &fixture{TB: t, Registry: rogue.New(), node: rogue.NewNode()}
 	f.Auditor = New(Config{
@@ -62,8 +62,8 @@ func (f *fixture) restart() {
 	f.Auditor = next
 }
 
-// expectAudit makes the node serve h, runs an audit, and expects an error of the given kind that contains text. A nil kind means
-// success.
+// expectAudit makes the node serve h, and runs an audit. It expects an error that has the given kind and contains the given text.
+// A nil kind means success.
 func (f *fixture) expectAudit(h http.Handler, kind error, text string) error {
 	f.Helper()
 	f.node.SetHandler(h)
@@ -114,8 +114,8 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 // A signed checkpoint that breaks the rules gives a final finding, with evidence that others can check.
 func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
-	// Each map key is a substring of the expected finding. The parameter named earlier is a copy of the registry without its last
-	// 600 entries.
+	// Each map key is a substring of the expected finding. The "earlier" parameter is a copy of the registry without its last 600
+	// entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.Snapshot{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.Snapshot {
 			r.CopyMapFrom(earlier)

@@ -79,7 +79,7 @@ func BenchmarkAudit(b *testing.B) {
 	b.ReportMetric(float64(stateBytes)/float64(largeSubjects), "disk-B/subject")
 }
 
-// program is one release of dcann, with its data directory.
+// A program is one release of dcann, with its data directory.
 type program struct{ name, path, data string }
 
 // benchCountry is a fake registry that publishes a fresh seal before each run.
@@ -115,7 +115,8 @@ func (c *benchCountry) publish() {
 	mustSucceed(os.WriteFile(c.trustFile, []byte("log "+c.VerifierKey()+"\nquorum none\n"), 0o600))
 }
 
-// restore starts a new log from a backup. The new ledger has no map, so c.publish still works afterwards, but c.grow does not.
+// The method restore starts a new log from a backup. The new ledger has no map, so c.publish still works afterwards, but c.grow
+// does not.
 func (c *benchCountry) restore(backup rogue.Snapshot) {
 	c.Registry = c.RestoreFromBackup(c.Registry)
 	c.ledger = &ledger{timeline: c.TimelineNumber, leaves: slices.Clone(backup.Leaves)}

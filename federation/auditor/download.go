@@ -22,21 +22,21 @@ const (
 	fewFetchers  = 8
 )
 
-// download fetches the leaves of one checkpoint from one node. Verifying them is left to mirror.extend.
+// A download fetches the leaves of one checkpoint from one node. Verifying them is left to mirror.extend.
 type download struct {
 	node   *client.Client
 	target proof.Checkpoint
 	former storedLog // the log from before a restore; zero if there is no such log
 }
 
-// batch is a sequence of consecutive leaves, with the log's proven size and root hash after the last of them.
+// A batch is a sequence of consecutive leaves. It also holds the log's proven size and root hash after the last of those leaves.
 type batch struct {
 	leaves []merkle.Leaf
 	end    proof.Prefix
 }
 
-// run sends the leaves to the channel in order, starting at the given index. It fetches the next batch while the receiver
-// validates the previous one.
+// The method run sends the leaves to the channel in order, starting at the given index. It fetches the next batch while the
+// receiver validates the previous one.
 func (d download) run(ctx context.Context, from int64, batches chan<- batch) error {
 	hashes := d.node.Tiles(ctx, d.target)
 	for from < d.target.Size {
@@ -70,13 +70,13 @@ func (d download) run(ctx context.Context, from int64, batches chan<- batch) err
 	return nil
 }
 
-// leafTile is one tile of leaves. Its leaves field is nil until the tile has been fetched or reused.
+// leafTile is one tile of leaves. Its "leaves" field is nil until the tile has been fetched or reused.
 type leafTile struct {
 	index  int64
 	leaves []merkle.Leaf
 }
 
-// leaves returns the leaves with the indexes from..to-1. The range must end where a tile or the log ends.
+// The method leaves returns the leaves whose indexes are in [from, to). The range must end where a tile or the log ends.
 func (d download) leaves(ctx context.Context, from, to int64) ([]merkle.Leaf, error) {
 	var tiles []*leafTile
 	for index := from / tileWidth; index*tileWidth < to; index++ {
@@ -101,7 +101,7 @@ func (d download) leaves(ctx context.Context, from, to int64) ([]merkle.Leaf, er
 	return leaves[from%tileWidth:], nil
 }
 
-// fetch downloads the tiles whose leaves are still nil. On an error, the tiles that were fetched keep their leaves.
+// The method fetch downloads the tiles whose leaves are still nil. On an error, the tiles that were fetched keep their leaves.
 func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) error {
 	work, ctx := errgroup.WithContext(ctx)
 	work.SetLimit(fetchers)
@@ -117,9 +117,9 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// reuse copies full tiles from the log that the auditor stored before a restore. A tile is copied only if it has the same hash in
-// the target log. reuse is needed when the old state could not be rewound. Copying saves most downloads, because a restored
-// registry's log begins with the leaves in the backup.
+// The method reuse copies full tiles from the log that the auditor stored before a restore. A tile is copied only if it has the
+// same hash in the target log. This is needed when the old state could not be rewound. Copying saves most downloads, because a
+// restored registry's log begins with the leaves in the backup.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)
@@ -144,7 +144,7 @@ func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	return nil
 }
 
-// tile reads one full tile of leaves.
+// The method tile reads one full tile of leaves.
 func (l storedLog) tile(index int64) ([]merkle.Leaf, error) {
 	file, err := os.Open(l.dir.FilePath(leavesFile))
 	if err != nil {

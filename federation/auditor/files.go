@@ -62,13 +62,13 @@ func originOf(signed string) string {
 	return origin
 }
 
-// section returns a reader of the stored leaves with the indexes from..to-1.
+// The function section returns a reader of the stored leaves whose indexes are in [from, to).
 func section(file io.ReaderAt, from, to int64) io.Reader {
 	return io.NewSectionReader(file, from*merkle.LeafSize, (to-from)*merkle.LeafSize)
 }
 
-// readLeaves reads the leaves from..to-1, and passes them to the callback in batches of a few thousand. It returns I/O errors and
-// the callback's errors unchanged. Any other error wraps errBadLeaves.
+// readLeaves reads the leaves whose indexes are in [from, to), and passes them to the callback in batches of a few thousand. It
+// returns I/O errors and the callback's errors unchanged. Any other error wraps errBadLeaves.
 func readLeaves(file io.ReaderAt, from, to int64, each func([]merkle.Leaf) error) error {
 	var eachErr error
 	err := audit.ReadLeaves(section(file, from, to), to-from, func(leaves []merkle.Leaf) error {
@@ -83,7 +83,7 @@ func readLeaves(file io.ReaderAt, from, to int64, each func([]merkle.Leaf) error
 	return fmt.Errorf("%w: %v", errBadLeaves, err)
 }
 
-// readTile returns the first width leaves of the tile with the given index.
+// readTile returns leaves from the start of the tile with the given index. The "width" argument says how many.
 func readTile(file io.ReaderAt, index int64, width int) (tile []merkle.Leaf, _ error) {
 	first := index * tileWidth
 	err := readLeaves(file, first, first+int64(width), func(leaves []merkle.Leaf) error {
@@ -109,7 +109,8 @@ func hashOfTile(leaves []merkle.Leaf) merkle.Hash {
 	return tree.Root()
 }
 
-// hashIn returns the hash of the leaf tile with the given index. upper is the level-1 tile that covers that tile.
+// hashIn returns the hash of the leaf tile with the given index. The "upper" argument is the level-1 tile that covers the leaf
+// tile.
 func hashIn(upper []byte, index int64) merkle.Hash {
 	const hashSize = int64(len(merkle.Hash{}))
 	return merkle.Hash(upper[index%tileWidth*hashSize:])

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// exclusively runs the job under the Auditor's lock, and waits until the job returns or ctx ends. The job runs in its own
-// goroutine, and only Close cancels the job's context. The job must outlive ctx, because rebuilding the local state can take much
-// longer than a cosignature request.
+// The method exclusively runs the job under the Auditor's lock, and waits until the job returns or ctx ends. The job runs in its
+// own goroutine, and only Close cancels the job's context. The job must outlive ctx, because rebuilding the local state can take
+// much longer than a cosignature request.
 func (a *Auditor) exclusively(ctx context.Context, job func(long context.Context) error) error {
 	select {
 	case a.lock <- struct{}{}:
@@ -93,8 +93,8 @@ func (a *Auditor) withState(long context.Context, m *mirror, work func() error) 
 	}
 }
 
-// mirror returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
-// misbehaved.
+// The method mirror returns the local copy of a log, and opens the copy on first use. It returns an error if the log is known to
+// have misbehaved.
 func (a *Auditor) mirror(origin string) (*mirror, error) {
 	m := a.mirrors[origin]
 	if m == nil {

@@ -41,7 +41,8 @@ func (g *ledger) append(leaf merkle.Leaf) {
 
 func (g *ledger) seal() { g.append(rogue.Must(merkle.NewSeal(g.whole.Root(), g.timeline, g.now))) }
 
-// restored returns a ledger for the next timeline, which keeps only the given number of leaves from the start of g.
+// The method restored returns a ledger for the next timeline. The new ledger keeps only the given number of leaves from the start
+// of g.
 func (g *ledger) restored(size int) *ledger {
 	next := &ledger{random: g.random, timeline: g.timeline + 1, now: g.now}
 	for _, leaf := range g.leaves[:size] {

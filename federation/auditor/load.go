@@ -80,7 +80,7 @@ func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint
 	return c, err
 }
 
-// lacksKeyOf reports whether signed is a well-formed note with no signature by any log key in trust.
+// lacksKeyOf reports whether the "signed" argument is a well-formed note that has no signature by any log key in the trust file.
 func lacksKeyOf(trust *proof.Trust, signed string) bool {
 	var verifiers []note.Verifier
 	for _, log := range trust.Logs() {
@@ -134,15 +134,15 @@ func (m *mirror) errOwnFiles(why error) error {
 		"%v: if a newer release wrote them, run that release. Otherwise, to audit from the first log entry again, %s", why, remedy)
 }
 
-// markDamaged makes the next load rebuild the state.
+// markDamaged makes the next call to m.load rebuild the state.
 func (m *mirror) markDamaged(why error) {
 	m.logger.Warn("rebuilding the auditor's state from its log entries", "origin", m.target.Origin, "cause", why)
 	m.stale = true
 	m.loaded = false
 }
 
-// load updates the state to cover all audited leaves, and then confirms or dismisses any pending suspicion. If the suspicion is
-// confirmed, the error is an *audit.MisbehaviourError.
+// The method load updates the state to cover all audited leaves, and then confirms or dismisses any pending suspicion. If the
+// suspicion is confirmed, the error is an *audit.MisbehaviourError.
 func (m *mirror) load(ctx context.Context) error {
 	if m.loaded {
 		return nil

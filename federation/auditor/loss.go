@@ -153,7 +153,7 @@ type leafFinder struct {
 	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals leafFinder.time
 }
 
-// has reports whether the log contains leaf. Successive calls must pass leaves in time order.
+// The method has reports whether the log contains the given leaf. Successive calls must pass leaves in time order.
 func (f *leafFinder) has(leaf merkle.Leaf) (bool, error) {
 	if f.leaves == nil || leaf.Time() != f.time {
 		f.time = leaf.Time()

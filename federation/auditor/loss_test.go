@@ -13,14 +13,14 @@ import (
 
 type counts = map[registry.EntryType]int64
 
-// restore restores the registry from a backup, under a new log origin, and audits the new log.
+// The method restore replaces the registry with a backup, under a new log origin, and audits the new log.
 func (f *fixture) restore(backup *rogue.Registry) {
 	f.Helper()
 	f.continueFrom(backup)
 	f.expectAudit(f.SealAndSnapshot(), nil, "")
 }
 
-// continueFrom is like restore, but runs no audit.
+// continueFrom is like f.restore, but runs no audit.
 func (f *fixture) continueFrom(backup *rogue.Registry) {
 	timeline := f.TimelineNumber + 1
 	f.Registry = backup.Fork()
@@ -37,7 +37,7 @@ func TestLostEntriesAreCountedAfterRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 
-	// expectLoss audits the current log, restores backup, and checks the loss.
+	// expectLoss audits the current log, restores the given backup, and checks the loss.
 	expectLoss := func(name string, backup *rogue.Registry, want counts) {
 		t.Helper()
 		f.expectAudit(f.SealAndSnapshot(), nil, "")
@@ -63,7 +63,7 @@ func TestLostEntriesAreCountedAfterRestore(t *testing.T) {
 	longer.AppendFillerLeaves(10)
 	expectLoss("a longer log, from the same backup", longer, counts{registry.EntryUpdate: 1})
 
-	// Everything is lost, including the fixture's passport and the ten from Grow.
+	// Everything is lost, including the fixture's passport and the ten passports from AppendFillerLeaves.
 	f.restore(rogue.New())
 	got, err := f.FindLostEntries(t.Context(), f.Origin)
 	if err != nil || got.Entries[registry.EntryPolicy] != 1 || got.Entries[registry.EntryCreate] < 11 {
@@ -89,8 +89,8 @@ func TestLossCannotBeCountedWithoutFormerLog(t *testing.T) {
 	}
 }
 
-// restoreReplacing starts a new log that equals the current one, except that the entry at index is replaced by the given number
-// of new passports.
+// restoreReplacing starts a new log that equals the current one, except for the entry at the given index. That entry is replaced
+// by the given number of new passports.
 func (h *history) restoreReplacing(index, others int) {
 	former := h.leaves
 	h.restoreTo(index)

@@ -22,7 +22,7 @@ import (
 // that it touches.
 const stepLeaves = 4096
 
-// mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated by replaying them
+// A mirror is the auditor's local copy of one transparency log. It holds the leaves that have been validated by replaying them
 // against the registry's rules. It grows toward a target, which is the largest signed checkpoint (size and root hash) seen so
 // far.
 type mirror struct {
@@ -38,11 +38,11 @@ type mirror struct {
 	suspicion *suspicion       // nil if no rule violation is suspected
 	failed    error            // once set, no more leaves are validated
 
-	// unverified is set if target was read from disk and its signature could not be verified, because the trust file lacks the
-	// key. Such a target may be corrupt, so it is never used as evidence against the registry.
+	// The field "unverified" is set if the target was read from disk, and the trust file lacks the key that would verify the
+	// target's signature. Such a target may be corrupt, so it is never used as evidence against the registry.
 	unverified bool
 
-	// After a call to load, the state, log and rules fields cover exactly the audited leaves.
+	// After a call to mirror.load, the fields "state", "log" and "rules" cover exactly the audited leaves.
 	state  *auditstore.Store
 	log    merkle.Log // the right edge of the Merkle tree
 	rules  audit.Checker
@@ -55,10 +55,11 @@ type mirror struct {
 	rechecked int64
 }
 
-// violation is the error that replay returns for a leaf that breaks a rule. It is a false alarm if the local state is damaged.
+// A violation is the error that mirror.replay returns for a leaf that breaks a rule. It is a false alarm if the local state is
+// damaged.
 type violation struct{ error }
 
-// step is the result of replaying a chunk of leaves. It stays in memory until commit stores it.
+// A step is the result of replaying a chunk of leaves. It stays in memory until mirror.commit stores it.
 type step struct {
 	update *auditstore.Update
 	rules  audit.Checker
@@ -66,9 +67,9 @@ type step struct {
 	pieces []merkle.TileSegment
 }
 
-// extend stores and validates the next leaves. After they are appended, the log must have the size and root in p. The caller must
-// have proved that p is a prefix of the target. The "policies" argument holds the registry's policy entries, on which some rules
-// depend. If the leaves seem to break a rule, the error is errSuspected.
+// The method extend stores and validates the next leaves. After they are appended, the log must have the size and root in p. The
+// caller must have proved that p is a prefix of the target. The "policies" argument holds the registry's policy entries, on which
+// some rules depend. If the leaves seem to break a rule, the error is errSuspected.
 func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, _ := m.log.Append(leaves...)
 	if log.Root() != p.Root {
@@ -95,9 +96,9 @@ func (m *mirror) extend(ctx context.Context, leaves []merkle.Leaf, p proof.Prefi
 	return nil
 }
 
-// validate checks the next stored leaves against all rules, and records them as audited. The leaves lie within p, a prefix of the
-// target. The first violation raises a suspicion (errSuspected). If a suspicion is already pending, a violation confirms it, and
-// validate returns an *audit.MisbehaviourError.
+// The method validate checks the next stored leaves against all rules, and records them as audited. The leaves lie within p, a
+// prefix of the target. The first violation raises a suspicion (errSuspected). If a suspicion is already pending, a violation
+// confirms it, and the error is an *audit.MisbehaviourError.
 func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	s, err := m.replay(leaves, true)
 	if err == nil && s.log.Size() == m.target.Size {
@@ -128,8 +129,8 @@ func (m *mirror) validate(leaves []merkle.Leaf, p proof.Prefix) error {
 	return nil
 }
 
-// replay applies leaves to an uncommitted update of the state. If checkRoots is false, it skips the most expensive step,
-// verifying the map roots in seals.
+// The method replay applies leaves to an uncommitted update of the state. If checkRoots is false, it skips the most expensive
+// step, which is to verify the map roots in seals.
 func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err error) {
 	var subjects []merkle.Key
 	for _, leaf := range leaves {
@@ -168,7 +169,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 	return s, err
 }
 
-// setAudited durably records that the leaves of log are valid.
+// setAudited durably records that the leaves of the given log are valid.
 func (m *mirror) setAudited(log merkle.Log) error {
 	text := fmt.Appendf(nil, auditedFormat+"%s", log.Size(), log.Root(), m.target.Note)
 	if err := vfsutil.ReplaceFileOnFS(m.fs, m.dir.FilePath(auditedFile), text); err != nil {
@@ -178,7 +179,7 @@ func (m *mirror) setAudited(log merkle.Log) error {
 	return nil
 }
 
-// commit writes the result of a replay to the state, and advances the mirror.
+// The method commit writes the result of a replay to the state, and advances the mirror.
 func (m *mirror) commit(s step) error {
 	head := auditstore.LogPosition{Position: s.rules.Position(), LogRoot: s.log.Root()}
 	if m.suspicion != nil {

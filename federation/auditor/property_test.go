@@ -59,7 +59,7 @@ func TestAuditorAgreesWithSimpleReplayDespiteFaults(t *testing.T) {
 	}
 }
 
-// history is a fixture whose log comes from a ledger, and whose auditor has a faulty disk.
+// The type history is a fixture whose log comes from a ledger, and whose auditor has a faulty disk.
 type history struct {
 	*fixture
 	*ledger
@@ -292,7 +292,8 @@ func copyTree(from, to string) string {
 	return to
 }
 
-// editState opens the state database in dir, which must not be in use, and calls edit with the database and its sorted keys.
+// editState opens the state database in dir, which must not be in use. It passes the database and its sorted keys to the "edit"
+// function.
 func editState(dir string, edit func(db *pebble.DB, keys [][]byte)) {
 	db := rogue.Must(pebble.Open(dir, &pebble.Options{DisableWAL: true, Logger: quietLogger{pebble.DefaultLogger}}))
 	it := rogue.Must(db.NewIter(nil))

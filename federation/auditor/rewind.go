@@ -115,7 +115,7 @@ func (a *Auditor) copyFormerState(m *mirror) error {
 	return m.state.Open()
 }
 
-// rewind rolls the copied state back to the prefix that both logs share, and records that prefix as audited.
+// The method rewind rolls the copied state back to the prefix that both logs share, and records that prefix as audited.
 func (s source) rewind(ctx context.Context, m *mirror) error {
 	formerLeaves, err := os.Open(m.former.dir.FilePath(leavesFile))
 	if err != nil {
@@ -216,7 +216,7 @@ func hasTileHash(pieces []merkle.TileSegment, want merkle.Hash) bool {
 	return slices.ContainsFunc(pieces, func(p merkle.TileSegment) bool { return p.Level == 1 && merkle.Hash(p.Hashes) == want })
 }
 
-// publishCopied reports the number of copied leaves as Progress.Audited.
+// publishCopied reports the number of copied leaves as AuditProgress.Audited.
 func (m *mirror) publishCopied(size int64) {
 	p := *m.status.progress.Load()
 	p.Audited = size

@@ -110,7 +110,7 @@ func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (aud
 	return rules.Position(), err
 }
 
-// storeSubjects writes the subjects in set to the state, without changing the state's head. A subject that has no leaves left is
+// storeSubjects writes the given subjects to the state, without changing the state's head. A subject that has no leaves left is
 // deleted.
 func (m *mirror) storeSubjects(set subjectSet, head auditstore.LogPosition) error {
 	keys := slices.SortedFunc(maps.Keys(set), func(a, b merkle.Key) int { return slices.Compare(a[:], b[:]) })

@@ -51,7 +51,7 @@ func (a *Auditor) fromAnyNode(ctx context.Context, try func(source) error) (err 
 	return err
 }
 
-// source is the node that leaves are fetched from.
+// A source is the node that leaves are fetched from.
 type source struct{ node *client.Client }
 
 // adopt checks that c is consistent with the largest checkpoint so far, and makes the larger one the target.
@@ -129,9 +129,9 @@ func errNotServed(err error) error {
 		err)
 }
 
-// policies fetches all versions of the registry's policy. Some rules depend on the policy's settings, and a leaf holds only the
-// policy's hash. The result is nil if all versions are already known and the batch adds none. The result is also nil if the
-// request fails. A failed request is repeated for the next batch.
+// The method policies fetches all versions of the registry's policy. Some rules depend on the policy's settings, and a leaf holds
+// only the policy's hash. The result is nil if all versions are already known and the batch adds none. The result is also nil if
+// the request fails. A failed request is repeated for the next batch.
 func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []proof.Entry {
 	_, complete := m.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }

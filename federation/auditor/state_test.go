@@ -162,7 +162,8 @@ func TestCorruptStateRowDoesNotHideRuleViolation(t *testing.T) {
 	f.expectAudit(f.SealAndSnapshot(), registry.Unverifiable, "sequence number 2: expected 1")
 }
 
-// suspect makes the registry break a rule, and restarts the auditor as if it had crashed just after storing its suspicion.
+// The method suspect makes the registry break a rule. It then restarts the auditor as if the auditor had crashed just after
+// storing its suspicion.
 func (f *fixture) suspect() {
 	f.AppendFillerLeaves(tileWidth)
 	f.expectAudit(f.SealAndSnapshot(), nil, "")

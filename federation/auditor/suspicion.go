@@ -24,8 +24,8 @@ import (
 // errSuspected means that the mirror has a new suspicion, which the next mirror.load confirms or dismisses.
 var errSuspected = errors.New("the log seems to break a rule")
 
-// suspicion is the evidence of a rule violation that is not confirmed yet. suspicionFile stores it in the format of an evidence
-// file, but without the leaves.
+// A suspicion is the evidence of a rule violation that is not confirmed yet. It is stored in suspicionFile, in the format of an
+// evidence file but without the leaves.
 type suspicion struct {
 	evidence   audit.Evidence
 	checkpoint proof.Checkpoint // parsed from evidence.Checkpoints[0]
@@ -35,9 +35,9 @@ type suspicion struct {
 // id returns the value of auditstore.LogPosition.Purpose for a state that is being rebuilt to confirm s.
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
-// accuse handles a violation within p, which is a prefix of the target. It raises a suspicion, and returns errSuspected. If a
-// suspicion is already pending, the violation confirms it, and accuse returns an *audit.MisbehaviourError. The "rules" parameter
-// is the checker that found the violation.
+// The method accuse handles a violation within p, which is a prefix of the target. It raises a suspicion, and returns
+// errSuspected. If a suspicion is already pending, the violation confirms that suspicion, and the error is an
+// *audit.MisbehaviourError. The "rules" parameter is the checker that found the violation.
 func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if m.suspicion != nil {
 		return &audit.MisbehaviourError{Origin: m.target.Origin, Detail: broken.Error(), Evidence: m.suspicion.evidence}

@@ -1,8 +1,8 @@
 package auditor
 
 // This file checks and repairs the newest stored leaves (the tail) before they are used. The state holds no tile hashes for these
-// leaves, so damage in the tail looks like a damaged state. Comparing the tail with the registry's copy shows which one is
-// damaged. If it is the tail, the auditor need not rebuild the state, which would take days for a large log.
+// leaves, so damage in the tail looks like a damaged state. Comparing the tail with the registry's copy shows whether the tail or
+// the state is damaged. If the tail is damaged, the auditor need not rebuild the state, which would take days for a large log.
 
 import (
 	"context"
@@ -23,9 +23,9 @@ const maxTailLeaves = 4 * batchLeaves
 var errBadTail = cause.FileDamaged.Attach(
 	errors.New("the auditor's newest log entries differ from the audited ones: check the disk"))
 
-// tail returns the range of leaves that checkTail verifies. The range starts at the state's last tile, and normally ends at the
-// last audited leaf. If the state is more than maxTailLeaves behind, the range ends at the state's head instead. The full range
-// would be too long to read at each startup.
+// The method tail returns the range of leaves that checkTail verifies. The range starts at the state's last tile, and normally
+// ends at the last audited leaf. If the state is more than maxTailLeaves behind, the range ends at the state's head instead,
+// because the full range would be too long to read at each startup.
 func (m *mirror) tail() (first int64, end proof.Prefix) {
 	head := m.state.LogPosition()
 	first = (head.Size - 1) / tileWidth * tileWidth

@@ -57,7 +57,8 @@ func FromZone(z *federation.Zone) *Board {
 
 var memberName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,63}$`)
 
-// check validates the threshold, the names and the keys. Its argument says whether the board belongs to a test network.
+// The method check validates the threshold, the names and the keys. The "test" argument says whether the board belongs to a test
+// network.
 func (b *Board) check(test bool) error {
 	// If half of the members were enough, two groups could sign two different zones. If all were needed, one lost key
 	// would make it impossible to sign again.
@@ -89,7 +90,7 @@ func (b *Board) check(test bool) error {
 	return nil
 }
 
-// root returns an unsigned root file with version 1 for the board. b must have passed check.
+// The method root returns an unsigned root file with version 1 for the board. The board must have passed b.check.
 func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	root := metadata.Root(expires)
 	root.Signed.SpecVersion = specVersion
@@ -115,7 +116,7 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	return root
 }
 
-// tufKey converts an Ed25519 Multikey to a TUF key and its id. All results are zero if text is not such a key.
+// tufKey converts an Ed25519 Multikey to a TUF key and its id. All results are zero if the argument is not such a key.
 func tufKey(text jws.Multikey) (public ed25519.PublicKey, key *metadata.Key, id string) {
 	if parsed, err := jws.ParseMultikey(string(text)); err == nil && parsed.Ed25519() != nil {
 		public = parsed.Ed25519()
@@ -134,7 +135,7 @@ func canonical[T metadata.Roles](m *metadata.Metadata[T]) []byte {
 	return text
 }
 
-// addSignature appends signature to m if it verifies under key, and reports whether it did.
+// addSignature appends the signature to m if the given key verifies it. It reports whether the signature was appended.
 func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, signature []byte) bool {
 	public, _, id := tufKey(key)
 	good := public != nil && ed25519.Verify(public, canonical(m), signature)
@@ -147,6 +148,6 @@ func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, s
 // fileOf encodes m as the file with this name.
 func fileOf[T metadata.Roles](name string, m *metadata.Metadata[T]) federation.File {
 	const indented = true
-	text, _ := m.ToBytes(indented) // cannot fail, because canonical() has already encoded the same value
+	text, _ := m.ToBytes(indented) // cannot fail, because the function canonical has already encoded the same value
 	return federation.File{Name: name, Text: text}
 }

@@ -156,9 +156,9 @@ func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federatio
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.DropKeys, l.Key) })
 }
 
-// supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. Two conditions must hold. First, the
-// old key is not in PolicyLogKeys. Second, the zone listed the old key before it listed any of the policy's keys for the same
-// log. A key that the zone listed later is kept, because it is the next key of a rotation.
+// The method supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. Two conditions must hold.
+// First, the old key is not in PolicyLogKeys. Second, the zone listed the old key before it listed any of the policy's keys for
+// the same log. A key that the zone listed later is kept, because it is the next key of a rotation.
 //
 // This check is needed because DropKeys can miss an old key. An earlier policy may have named no checkpoint keys, and so allowed
 // all of them.
@@ -249,7 +249,8 @@ func (e CountryChangeRequest) unlistedKeys(merged federation.Country) (keys []st
 	return keys
 }
 
-// notes returns messages for the board about keys that stay in the zone although the operator's registry does not use them.
+// The method notes returns messages for the board about keys that stay in the zone although the operator's registry does not use
+// them.
 func (e CountryChangeRequest) notes(merged federation.Country, kept []string) (s textLines) {
 	const howToEnd = "To end it, the operator makes an entry with --drop-key"
 	for _, key := range kept {

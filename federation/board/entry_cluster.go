@@ -50,7 +50,7 @@ type CountryRequestBuilder struct {
 	answers []endpointAnswer // nil until QueryEndpoints
 }
 
-// NewCountryRequestBuilder reads the node configuration files in nodeConfigDir. If entry has no endpoints, it fills them in
+// NewCountryRequestBuilder reads the node configuration files in nodeConfigDir. If the entry has no endpoints, they are filled in
 // from those files.
 func NewCountryRequestBuilder(env CountryRequestDependencies, entry *federation.Country, nodeConfigDir string,
 	readNode ReadNodeConfigFunc) (*CountryRequestBuilder, error) {

@@ -236,8 +236,8 @@ func latestTimeline(env CountryRequestDependencies, country registry.Country, an
 	return 0
 }
 
-// ReportEndpointProblems checks each endpoint against entry, and reports the results through CountryRequestDependencies.Say. Problems are
-// only warnings, because the nodes may be started later.
+// ReportEndpointProblems checks each endpoint against the entry, and reports the results through CountryRequestDependencies.Say.
+// Problems are only warnings, because the nodes may be started later.
 func (c *CountryRequestBuilder) ReportEndpointProblems(ctx context.Context, entry federation.Country) {
 	errs := make([]error, len(c.answers))
 	var work sync.WaitGroup

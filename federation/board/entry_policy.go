@@ -20,20 +20,21 @@ import (
 // acceptedPolicy is one policy in a verified chain of policies.
 type acceptedPolicy struct {
 	*registry.Policy
-	// accepted is when the registry accepted the policy, according to a node. It is 0 for the first policy.
+	// The field "accepted" is the time at which the registry accepted the policy, according to a node. It is 0 for the first
+	// policy.
 	accepted registry.Millis
 }
 
 // policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	// first is nil after a takeover. The chain then starts at the first policy that the new operator signed.
+	// The field "first" is nil after a takeover. The chain then starts at the first policy that the new operator signed.
 	first *registry.Policy
 	own   []jws.Multikey // the keys in the cluster's directory
 }
 
-// chain returns the start of the chain. That is the first policy, which is trusted without verification. After a takeover, the
-// result is nil.
+// The method chain returns the start of the chain of policies. That is the first policy, which is trusted without verification.
+// After a takeover, the result is nil.
 func (r policyRoot) chain() []acceptedPolicy {
 	if r.first == nil {
 		return nil
@@ -41,7 +42,7 @@ func (r policyRoot) chain() []acceptedPolicy {
 	return []acceptedPolicy{{Policy: r.first}}
 }
 
-// next verifies a signed policy that extends chain.
+// The method next verifies a signed policy that extends the given chain.
 func (r policyRoot) next(chain []acceptedPolicy, signed string) (*registry.Policy, error) {
 	if len(chain) > 0 {
 		return registry.ParsePolicy([]byte(signed), chain[len(chain)-1].Policy)
@@ -190,8 +191,8 @@ func keysInFiles(dir string) (keys []jws.Multikey) {
 	return keys
 }
 
-// longestPolicyChain fetches the policies from each endpoint on the given timeline, and returns the longest chain that verifies
-// from root. The chain may be empty.
+// longestPolicyChain fetches the policies from each endpoint on the given timeline. It returns the longest chain that verifies
+// against the given policyRoot. The chain may be empty.
 func longestPolicyChain(ctx context.Context, env CountryRequestDependencies, root policyRoot, timeline uint64,
 	answers []endpointAnswer) ([]acceptedPolicy, error) {
 	longest := root.chain()

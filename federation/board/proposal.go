@@ -190,15 +190,16 @@ func (p *Proposal) Validate(currentZone *federation.Zone, now time.Time) error {
 	return p.Board.check(p.Countries.Test)
 }
 
-// drafts holds the TUF files that are built from a proposal.
+// The type drafts holds the TUF files that are built from a proposal.
 type drafts struct {
 	root      *metadata.Metadata[metadata.RootType] // nil if the root file is unchanged
 	targets   *metadata.Metadata[metadata.TargetsType]
 	countries federation.File
 }
 
-// drafts builds the proposal's files, and adds all valid signatures to them. The returned map says, for each key in p.Signatures,
-// whether the key belongs to a member and its signatures verify. The proposal must have passed Validate.
+// The method drafts builds the proposal's files, and adds all valid signatures to them. The returned map has an entry for each
+// key in p.Signatures. The entry is true if the key belongs to a member and its signatures verify. The proposal must have passed
+// Validate.
 func (p *Proposal) drafts(currentZone *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
 	expires := p.Expires.UTC().Truncate(time.Second)
 	text, _ := encode(p.Countries)
@@ -239,13 +240,13 @@ func (p *Proposal) drafts(currentZone *federation.Zone) (d drafts, signed map[jw
 	return d, signed
 }
 
-// Digest returns a hash that identifies everything the members sign. p must have passed Validate.
+// Digest returns a hash that identifies everything that the members sign. The proposal must have passed Validate.
 func (p *Proposal) Digest(currentZone *federation.Zone) string {
 	d, _ := p.drafts(currentZone)
 	return federation.Digest(d.targets.Signed)
 }
 
-// boards returns the boards that must sign: the current one, and the proposed one if its members or threshold differ.
+// The method boards returns the boards that must sign: the current one, and the proposed one if its members or threshold differ.
 func (p *Proposal) boards(currentZone *federation.Zone) (all []*Board) {
 	if currentZone != nil {
 		all = append(all, FromZone(currentZone))
@@ -273,8 +274,8 @@ func (p *Proposal) isMember(currentZone *federation.Zone, key jws.Multikey) bool
 	return false
 }
 
-// Sign adds a member's signatures to the proposal. It returns any error from Validate, or an error of kind Forbidden if key is not a
-// member's.
+// Sign adds a member's signatures to the proposal. It returns any error from Validate. If the key is not a member's, the error's
+// kind is Forbidden.
 func (p *Proposal) Sign(currentZone *federation.Zone, key jws.Signer, now time.Time) (err error) {
 	if err := p.Validate(currentZone, now); err != nil {
 		return err

@@ -24,8 +24,8 @@ import (
 // snapshot and the timestamp are signed here, with the online key. The version of these two files is the Unix time at which they
 // are signed.
 
-// OpenPublishedZone reads and verifies the zone in the board's directory d, even if it has expired. It trusts the given root or,
-// if that is nil, the directory's 1.root.json. Before the first PublishProposal, the error is ErrNoZone.
+// OpenPublishedZone reads and verifies the zone in the board's directory d, even if the zone has expired. It trusts the given
+// root or, if that is nil, the directory's 1.root.json. Before the first PublishProposal, the error is ErrNoZone.
 func OpenPublishedZone(d federation.Dir, trustedRoot []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
@@ -160,7 +160,7 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 	return []federation.File{snapshotFile, timestampFile}, nil
 }
 
-// signedFile signs m with key, and encodes it as the file with this name.
+// signedFile signs m with the given key, and encodes the result as a file with the given name.
 func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.Signer) (federation.File, error) {
 	signature, err := key.Sign(canonical(m))
 	if err != nil {

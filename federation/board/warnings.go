@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// Warnings returns the risks that board members should review before signing, in addition to DescribeChanges. p must have passed Validate.
+// Warnings returns the risks that board members should review before signing, in addition to the result of DescribeChanges. The
+// proposal must have passed Validate.
 func (p *Proposal) Warnings(currentZone *federation.Zone) []string {
 	lines := slices.Concat(quorumWarnings(p.Countries, currentZone), accreditationWarnings(p.Countries, currentZone))
 	_, isValid := p.drafts(currentZone) // isValid is keyed by the signers' public keys

@@ -93,7 +93,7 @@ const (
 	reportEvery = time.Minute
 )
 
-// nodes returns a client for each URL in a comma-separated list.
+// The method nodes returns a client for each URL in a comma-separated list.
 func (a *AuditRunner) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// Retry, because downloading a long log exceeds a node's per-second rate limit.
 	o := client.Options{Transport: transport, Timeout: a.env.Timeout, Retry: 1500 * time.Millisecond}
@@ -116,7 +116,7 @@ func (a *AuditRunner) nodes(urls string, transport http.RoundTripper) (nodes []*
 	return nodes, nil
 }
 
-// run audits until ctx is done or a permanent error occurs, and reports progress regularly.
+// The method run audits the registry until ctx is done or a permanent error occurs, and reports progress regularly.
 func (a *AuditRunner) run(ctx context.Context) error {
 	reporting, end := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -136,8 +136,8 @@ func (a *AuditRunner) run(ctx context.Context) error {
 	return nil
 }
 
-// follow polls the registry, and audits each published checkpoint. It returns when ctx ends or an error is permanent, or after
-// one attempt if a.once is set.
+// The method follow polls the registry, and audits each published checkpoint. It returns when ctx ends or an error is permanent.
+// If a.once is set, it returns after one attempt.
 func (a *AuditRunner) follow(ctx context.Context) error {
 	for first := true; ; first = false {
 		err := a.auditor.AuditPublishedCheckpoints(ctx)

@@ -45,7 +45,7 @@ func (r *watchedLogs) setLogs(trust *proof.Trust) {
 	r.logs = trust.Logs()
 }
 
-// watch registers the progress function of a country's auditor.
+// The method watch registers the progress function of a country's auditor.
 func (r *watchedLogs) watch(country registry.Country, progress func() auditor.AuditProgress) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -95,8 +95,8 @@ func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	return audits
 }
 
-// checks returns the readiness checks of a witness or an auditor. Local faults are failures, and problems with a watched log are
-// only warnings. The messages contain no file paths.
+// The method checks returns the readiness checks of a witness or an auditor. Local faults are failures, and problems with a
+// watched log are only warnings. The messages contain no file paths.
 func (p *cosigning) checks() readiness.CheckList {
 	r := &p.watched
 	r.mu.Lock()
@@ -190,8 +190,8 @@ func isRebuilding(audits map[registry.Country]lastAudit) bool {
 	return false
 }
 
-// probe checks that each directory is writable by creating a file in it. Within probeEvery of the last probe, it returns the
-// cached result. It logs only the first of consecutive failures.
+// The method probe creates a file in each directory, to check that the directory is writable. If the last probe was less than
+// probeEvery ago, the method returns the cached result. It logs only the first of consecutive failures.
 func (p *cosigning) probe(dirs []witness.LogDir) error {
 	r := &p.watched
 	r.probing.Lock()

@@ -90,7 +90,7 @@ func TestAuditorWarnsUntilEachLogIsReplayed(t *testing.T) {
 }
 
 // A rebuild can take hours, and no audit finishes meanwhile. To show the rebuild, /readyz and the metrics must reflect
-// Progress.Activity.
+// AuditProgress.Activity.
 func TestAuditorWarnsWhileItRebuildsItsState(t *testing.T) {
 	p := &cosigning{Env: Env{Data: t.TempDir()}}
 	p.watched.isAuditor = true

@@ -39,7 +39,7 @@ type Env struct {
 	Metrics prometheus.Registerer
 }
 
-// cosigning is the state common to a witness and an auditor: the logs to cosign, and their status.
+// The type cosigning holds the state common to a witness and an auditor: the logs to cosign, and their status.
 type cosigning struct {
 	Env
 	trust   *proof.Trust          // the trust file version currently in use
@@ -66,7 +66,8 @@ func OpenWitness(ctx context.Context, env Env) (*server.Parts, error) {
 	return parts, nil
 }
 
-// open opens the witness. In the Config, the caller sets only Trust, Approve and OnUntrusted; this method fills in the rest.
+// The method open opens the witness. In the Config, the caller sets only Trust, Approve and OnUntrusted; this method fills in the
+// rest.
 func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
 	c.Data = p.Data
 	c.Now = p.Now

@@ -22,7 +22,8 @@ import (
 // cosigner's public key. Any goroutines that it starts must run in the WaitGroup, and stop when ctx is done.
 type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
 
-// witnessed is the assignment for a country's witness: the logs of the countries that it witnesses.
+// The function witnessed is the assignment for a country's witness. It returns the logs of the countries that the witness cosigns
+// for.
 func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error) {
 	return zone.Zone().Witnessed(key), nil
 }
@@ -37,7 +38,7 @@ func OpenZoneAuditor(ctx context.Context, env AuditEnv) (*server.Parts, error) {
 	approve := func(ctx context.Context, signed string) error {
 		origin, _, _ := strings.Cut(signed, "\n")
 		country, _ := proof.SplitOrigin(origin)
-		// The runner exists, because assign stores one for each country that it returns.
+		// The runner exists, because the "assign" function stores a runner for each country that it returns.
 		a, _ := all.Load(country)
 		return a.(*AuditRunner).auditor.AuditCheckpoint(ctx, signed)
 	}
@@ -94,7 +95,7 @@ type zoneWitness struct {
 	assign   assignment
 	assigned atomic.Pointer[federation.Zone] // the zone in effect; nil until the first one is applied
 	unused   atomic.Bool                     // the zone unexpectedly assigns no logs to this key
-	work     sync.WaitGroup                  // the goroutines that assign has started
+	work     sync.WaitGroup                  // the goroutines that the "assign" function has started
 }
 
 // underZone opens a witness whose logs come from the root zone. The server stops with an error if a zone cannot be applied.
@@ -119,8 +120,8 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 	return parts, nil
 }
 
-// start applies the stored zone, so that it is in effect before the first request. It returns a function that keeps refreshing
-// the zone.
+// The method start applies the stored zone, so that the zone is in effect before the first request. It returns a function that
+// keeps refreshing the zone.
 func (z *zoneWitness) start(parent context.Context) (run func(context.Context) error) {
 	ctx, end := context.WithCancel(parent)
 	var failure error
@@ -174,8 +175,8 @@ func (z *zoneWitness) applyZone(ctx context.Context) error {
 
 const unusedKey = "the root zone has no log that this key is to cosign"
 
-// awaitsCountries reports whether key is the witness of the zone's only country in service. Such a witness has no logs to cosign,
-// which is not a misconfiguration.
+// awaitsCountries reports whether the key belongs to the witness of the zone's only country in service. Such a witness has no
+// logs to cosign, which is not a misconfiguration.
 func awaitsCountries(cs federation.Countries, key string) bool {
 	serving := slices.DeleteFunc(slices.Clone(cs.Countries), func(c federation.Country) bool { return !c.Serves() })
 	return len(serving) == 1 && serving[0].Cosigner.Key == key

@@ -19,14 +19,14 @@ import (
 // tunnelTimeout limits the setup of a tunnel through the proxy.
 const tunnelTimeout = 20 * time.Second
 
-// route connects to public addresses, directly or through a proxy. It refuses private addresses, because a third party has chosen
-// the URL. That party must not be able to reach the network of this machine or of the proxy.
+// A route connects to public addresses, directly or through a proxy. It refuses private addresses, because a third party has
+// chosen the URL. That party must not be able to reach the network of this machine or of the proxy.
 type route struct {
 	direct   *net.Dialer                           // its Control function refuses private addresses
 	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
 	proxyFor func(*http.Request) (*url.URL, error) // returns the proxy for a request, or nil
 	proxied  bool                                  // the user has chosen to use the proxy
-	// byName leaves it to the proxy to resolve names and to block private addresses. It applies only if proxied is set.
+	// If byName is set, the proxy must resolve names and block private addresses. The field applies only if "proxied" is set too.
 	byName bool
 }
 
@@ -112,7 +112,7 @@ func networkOf(ip netip.Addr) string {
 	return "tcp6"
 }
 
-// tunnel returns a connection to target through the proxy. The proxy itself may have a private address.
+// The method tunnel returns a connection to the target through the proxy. The proxy itself may have a private address.
 func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
 	defer cancel()

@@ -142,7 +142,7 @@ func (k *keeper) takeNewer() error {
 	return nil
 }
 
-// due refreshes the keeper's private copy from Dir, and reports whether it is time to sign.
+// The method due refreshes the keeper's private copy from Dir, and reports whether it is time to sign.
 func (k *keeper) due(ctx context.Context) bool {
 	if k.follower.RefreshFrom(ctx, k.Dir) != nil || *k.failure.Load() != nil || k.newer != nil {
 		return true

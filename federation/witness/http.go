@@ -20,8 +20,8 @@ import (
 // This file is the HTTP API of a witness (C2SP tlog-witness). A transparency log submits its signed checkpoints (size and root
 // hash), and the witness cosigns each one that extends the previous one. A log is identified by its name, called its origin.
 
-// statuses maps error kinds to HTTP statuses. Status 409 has its own error type, wire.WitnessSize. A 409 response tells the log
-// which size the witness last cosigned.
+// The variable statuses maps error kinds to HTTP statuses. Status 409 has its own error type, wire.WitnessSize. A 409 response
+// tells the log which size the witness last cosigned.
 var statuses = map[registry.Kind]int{
 	registry.Invalid:      http.StatusBadRequest,
 	registry.Forbidden:    http.StatusForbidden,
@@ -46,7 +46,7 @@ func (w *Witness) Handler() http.Handler {
 	return requestlog.Handler(httpservice.NoStoreByDefault(mux), w.config.Log)
 }
 
-// handle adapts a function that returns text or an error to an HTTP handler.
+// The method handle converts a function that returns text or an error into an HTTP handler.
 func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
 	return func(out http.ResponseWriter, r *http.Request) {
 		text, err := answer(out, r)
@@ -94,7 +94,7 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 	return w.AddCheckpoint(ctx, a)
 }
 
-// latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
+// The method latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
 func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
 	// The URL path contains the SHA-256 of the origin. The Note field (the signed checkpoint) is empty until the first
 	// cosignature.
@@ -105,7 +105,8 @@ func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error)
 		"requested SHA-256")
 }
 
-// overview serves the front page, for people and health checks: the witness's key, and how far it has cosigned each log.
+// The method overview serves the front page, for people and health checks. The page shows the witness's key, and how far the
+// witness has cosigned each log.
 func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 	text := w.config.Cosigner.Key() + "\n"
 	for _, log := range w.trusted.Load().trust.Logs() {

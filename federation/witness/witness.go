@@ -128,7 +128,7 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 // Key returns the public key in the form used in trust files.
 func (w *Witness) Key() string { return w.config.Cosigner.Key() }
 
-// log returns the state of a log that is trusted, or was trusted earlier.
+// The method log returns the state of a log that is trusted, or was trusted earlier.
 func (w *Witness) log(origin string) *logState { return w.trusted.Load().logs[wire.OriginHash(origin)] }
 
 // readCheckpoint reads a stored checkpoint, or returns an empty checkpoint if there is no file. It verifies the witness's own
@@ -229,7 +229,8 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
 }
 
-// replace stores the next checkpoint in place of the last, unless a concurrent request has already replaced the last one.
+// The method replace stores the next checkpoint in place of the last one, unless a concurrent request has already replaced the
+// last one.
 func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

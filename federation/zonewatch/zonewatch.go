@@ -20,8 +20,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// NewRefreshLogger returns a report callback for Follower.Run. The callback logs changes of the zone version and of the refresh
-// status, and logs any warnings at most once an hour. It is not safe for concurrent use.
+// NewRefreshLogger returns an onRefresh callback for Follower.Run. The callback logs changes of the zone version and of the
+// refresh status, and logs any warnings at most once an hour. It is not safe for concurrent use.
 func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 	var ( // the state that was last logged
 		version   registry.ZoneVersion
@@ -56,7 +56,8 @@ func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 	}
 }
 
-// ReadinessChecks returns two readiness checks: the zone's expiry, and then its sources. f is nil if the server follows no zone.
+// ReadinessChecks returns two readiness checks: one for the zone's expiry, and then one for its sources. The Follower is nil if
+// the server follows no zone.
 func ReadinessChecks(f *federation.Follower, now time.Time) readiness.CheckList {
 	var expiry, sources []string
 	if f != nil {

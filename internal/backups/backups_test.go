@@ -53,7 +53,7 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 
 var ownTimeline = lastbackup.NewTimeline("own")
 
-// sourceOf returns a fake server that sends content, and then returns failure, which may be nil.
+// sourceOf returns a fake server that sends the given content, and then returns the given error, which may be nil.
 func sourceOf(content []byte, condition BackupHealth, failure error) BackupSource {
 	return sourceWith(Result{Series: "a", Timeline: ownTimeline, Condition: condition}, func(w io.Writer) error {
 		_, err := w.Write(content)

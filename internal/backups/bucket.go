@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// bucket implements store on an S3 bucket. It never deletes an object version, so it works under Object Lock.
+// The type bucket implements the store interface on an S3 bucket. It never deletes an object version, so it works under Object
+// Lock.
 type bucket struct {
 	client *s3.Client
 	name   string

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/stall"
 )
 
-// download reads an object. It resumes at its offset after a broken connection or an outage, so a long restore does not
-// have to start over.
+// A download reads one object. It resumes at its offset after a broken connection or an outage, so a long restore does not have
+// to start over.
 type download struct {
 	ctx    context.Context
 	cancel context.CancelFunc

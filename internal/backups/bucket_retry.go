@@ -60,8 +60,8 @@ func isTransient(err error) bool {
 	return cutOff || stall.IsStallError(err) || s3.IsUnavailable(err)
 }
 
-// retry repeats a request while the service is unavailable. The request must call the "alive" callback to show progress. An
-// attempt times out if the time limit passes without such a call.
+// The method retry repeats a request while the service is unavailable. The request must call the "alive" callback to show
+// progress. An attempt times out if the time limit passes without such a call.
 func (b *bucket) retry(ctx context.Context, limit time.Duration, request func(_ context.Context, alive func()) error) error {
 	wait := outage{bucket: b}
 	return wait.retry(ctx, limit, request)
@@ -93,7 +93,7 @@ func (o *outage) retry(ctx context.Context, limit time.Duration, request func(_ 
 	}
 }
 
-// outage tracks the consecutive failures of one request.
+// An outage tracks the consecutive failures of one request.
 type outage struct {
 	bucket    *bucket
 	began     time.Time
@@ -101,10 +101,10 @@ type outage struct {
 	announced bool
 }
 
-// end resets the retry period, so that the next failure starts a new one.
+// The method end resets the retry period, so that the next failure starts a new period.
 func (o *outage) end() { o.began = time.Time{} }
 
-// pause waits before the next attempt. It returns false if the retry period is over or ctx is done.
+// The method pause waits before the next attempt. It returns false if the retry period is over or ctx is done.
 func (o *outage) pause(ctx context.Context, failure error) bool {
 	if o.began.IsZero() {
 		silent, _ := errors.AsType[stall.UnresponsiveError](failure)

@@ -32,14 +32,15 @@ func partSize(expected int64) int64 {
 	return max(minPartSize, (2*expected/s3.MaxParts/mib+1)*mib)
 }
 
-// upload implements draft for a bucket. A file that fits in one part is sent in one request. A larger file is streamed as a
-// multipart upload, and needs no local disk.
+// The type upload implements the draft interface for a bucket. A file that fits in one part is sent in one request. A larger file
+// is streamed as a multipart upload, and needs no local disk.
 type upload struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	bucket *bucket
 
-	// name is the earlyName that was passed to bucket.create. If the file has only one part, upload.commit may rename it.
+	// The field "name" holds the earlyName that was passed to bucket.create. If the file has only one part, upload.commit may
+	// rename the file.
 	name      string
 	multipart *s3.Upload // nil until the first part is full, and nil again after the commit
 	partSize  int64
@@ -113,7 +114,7 @@ func (u *upload) begin() error {
 
 func (u *upload) hasName() bool { return u.number > 1 }
 
-// send uploads the buffer in the background.
+// The method send uploads the buffer in the background.
 func (u *upload) send() {
 	number := u.number
 	part := sentPart{buffer: u.buffer, done: make(chan error, 1)}

@@ -57,8 +57,8 @@ func (in *Input) ListBackups(ctx context.Context, locations ...string) (c Catalo
 	return c, nil
 }
 
-// ListRestoreCandidates is like ListFiles, for a restore that chooses its files automatically. It omits unencrypted files in a bucket.
-// No backup job writes such a file, so an attacker may have planted it.
+// ListRestoreCandidates is like ListBackups, for a restore that chooses its files automatically. It omits unencrypted files in a
+// bucket. No backup job writes such a file, so an attacker may have planted it.
 func (in *Input) ListRestoreCandidates(ctx context.Context, locations ...string) (Catalog, error) {
 	c, err := in.ListBackups(ctx, locations...)
 	isPlanted := func(f File) bool { return f.IsInBucket() && !f.IsEncrypted() }

@@ -35,7 +35,7 @@ type JournalOrigin struct {
 type JournalChangeFile struct {
 	File
 	JournalOrigin
-	Time     time.Time       // when the journal's end was at the position in End
+	Time     time.Time       // the time at which the journal ended at the position End
 	Whole    bool            // true if the file starts at the journal's first byte, and not at Previous
 	Previous JournalPosition // the end of the previous change file; zero if there is none
 	End      JournalPosition
@@ -86,7 +86,7 @@ func ParseJournalChangeFiles(files []File) (changes []JournalChangeFile) {
 	return changes
 }
 
-// FilterJournalChangeFiles returns a new slice with the files for which keep returns true.
+// FilterJournalChangeFiles returns a new slice with the files for which the "keep" function returns true.
 func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChangeFile) bool) []JournalChangeFile {
 	return slices.DeleteFunc(slices.Clone(changes), func(p JournalChangeFile) bool { return !keep(p) })
 }

@@ -30,8 +30,8 @@ type RestoreSelector struct {
 	candidates []Backup // the backups of the last RestorePlan, newest first
 }
 
-// PlanDescription is a restore plan as shown to the operator. Lines returns the text output, and the value's exported fields are
-// the JSON output.
+// PlanDescription is a restore plan as shown to the operator. DescriptionLines returns the text output, and the value's exported
+// fields are the JSON output.
 type PlanDescription interface{ DescriptionLines() []string }
 
 // PlanRestore lists Destination and any further locations, and plans a restore from the files whose series name has the given prefix.
@@ -98,8 +98,8 @@ func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is like Input.Open, unless PlanRestore has selected the backup. It then uses Input.OpenFile, which has stricter checks
-// than Input.Open.
+// Open is like Input.Open, unless PlanRestore has selected the backup. For such a backup, it uses Input.OpenFile, which has
+// stricter checks than Input.Open.
 func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
 		return ch.OpenFile(ctx, ch.candidates[i].File)

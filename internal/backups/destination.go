@@ -29,7 +29,7 @@ func (o *Output) OpenDestination(source BackupSource, country registry.Country, 
 // Close closes the connections to a bucket.
 func (d Destination) Close() { d.job.store.close() }
 
-// IsEncrypted reports whether Put encrypts the files that it stores.
+// IsEncrypted reports whether WriteNewFile encrypts the files that it stores.
 func (d Destination) IsEncrypted() bool { return d.job.encrypted() }
 
 // ListFiles returns the files whose names have the given prefix and sort later than afterName, sorted by name.
@@ -40,7 +40,8 @@ func (d Destination) ListFiles(ctx context.Context, namePrefix, afterName string
 // CheckServerForRollback sends the names of the newest files to the server, and fails if the server's data is older than they are.
 func (d Destination) CheckServerForRollback(files []File) error { return d.job.compare(files) }
 
-// MeasureStoredSize returns the size that the file would have, after any encryption, if Put were called with writeContent.
+// MeasureStoredSize returns the size that the file would have, after any encryption, if WriteNewFile were called with
+// writeContent.
 func (d Destination) MeasureStoredSize(writeContent func(io.Writer) error) (int64, error) {
 	trial := newEncoder(io.Discard, d.job.encryptTo)
 	err := trial.finish(writeContent(trial))

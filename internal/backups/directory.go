@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/vfsutil"
 )
 
-// directory implements store on a local disk or a network share. It never creates the directory, because a missing one may mean
-// that its disk is not mounted.
+// The type directory implements the store interface on a local disk or a network share. It never creates the directory, because a
+// missing one may mean that its disk is not mounted.
 type directory struct {
 	dir     string
 	minFree uint64
@@ -90,7 +90,7 @@ func (d *directory) hasRoom(ctx context.Context, size int64) bool {
 	return err != nil || free >= d.minFree+uint64(size)
 }
 
-// create implements store. It also removes the partial files that killed backups left behind.
+// The method create implements the store interface. It also removes any partial files that killed backup jobs have left behind.
 func (d *directory) create(ctx context.Context, kind, _ string, _ int64) (draft, error) {
 	var file *partialFile
 	var removed []string

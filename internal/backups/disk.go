@@ -16,15 +16,15 @@ const (
 	cancelGrace = 10 * time.Second
 )
 
-// disk runs the I/O of a backup with a time limit. A call on a dead share or a full pipe cannot be cancelled, so each call runs
-// in its own goroutine. If a call hangs, its goroutine is abandoned, and all later calls fail.
+// The type disk runs the I/O of a backup with a time limit. A call on a dead share or a full pipe cannot be cancelled, so each
+// call runs in its own goroutine. If a call hangs, its goroutine is abandoned, and all later calls fail.
 type disk struct {
 	name string // for messages
 	hung atomic.Pointer[error]
 }
 
-// do runs the given function with the default timeout. After an error, the function may still be running, so the caller must not
-// touch anything that the function writes.
+// The method do runs the given function with the default timeout. After an error, the function may still be running, so the
+// caller must not touch anything that the function writes.
 func (d *disk) do(ctx context.Context, call func() error) error {
 	return d.doWithin(ctx, stallLimit, call)
 }

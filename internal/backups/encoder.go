@@ -39,9 +39,11 @@ func (e *encoder) Write(p []byte) (int, error) {
 	return e.out.Write(p)
 }
 
-// finish completes the file. copyErr is the result of writing the content. If the file is incomplete, finish returns the root
-// cause. finish writes age's final chunk only after a successful copy. An incomplete backup therefore cannot be decrypted, even
-// if it went to a pipe and could not be removed.
+// The method finish completes the file. Its argument is the result of writing the content. If the file is incomplete, the method
+// returns the root cause.
+//
+// The final chunk of the age encryption is written only after a successful copy. An incomplete backup therefore cannot be
+// decrypted, even if it went to a pipe and could not be removed.
 func (e *encoder) finish(copyErr error) error {
 	if copyErr == nil && e.cipher != nil {
 		copyErr = e.cipher.Close()

@@ -181,7 +181,7 @@ func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	return oldest, good
 }
 
-// members returns the series names of the cluster's current nodes, or nil if they are unknown.
+// The method members returns the series names of the cluster's current nodes, or nil if they are unknown.
 func (j job) members() []string {
 	members, err := j.source.Members()
 	if err != nil {

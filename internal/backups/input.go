@@ -26,7 +26,7 @@ type Input struct {
 
 	keys     []age.Identity // read from KeyFiles on first use
 	warnedOf sync.Map       // the paths of the unencrypted files that have already caused a warning
-	stores   []store        // opened by ListFiles
+	stores   []store        // opened by ListBackups
 }
 
 // Close closes the connections to buckets.
@@ -59,7 +59,7 @@ func (in *Input) Open(ctx context.Context, pathOrURL string) (*Reader, error) {
 	return in.openBackup(ctx, file, size)
 }
 
-// ParentLocation returns the directory or bucket prefix that contains the file at location.
+// ParentLocation returns the directory or bucket prefix that contains the file at the given location.
 func ParentLocation(location string) string {
 	if s3.IsURL(location) {
 		return strings.TrimSuffix(location, path.Base(location))

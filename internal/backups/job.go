@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// job is one run of a backup command.
+// A job is one run of a backup command.
 type job struct {
 	*Output
 	source    BackupSource
@@ -43,8 +43,8 @@ func (o *Output) newJob(from BackupSource, retry time.Duration) (_ job, err erro
 
 func (j job) encrypted() bool { return len(j.encryptTo) > 0 }
 
-// put stores a file whose name is known in advance. copyTo writes and verifies the content. A failed put leaves no new file.
-// The error is fs.ErrExist if another run has stored a file with that name.
+// The method put stores a file whose name is known in advance. The copyTo function writes and verifies the content. A failure
+// leaves no new file. The error is fs.ErrExist if another run has stored a file with that name.
 func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) error) error {
 	file, err := j.store.create(ctx, kind, name, 0)
 	if err != nil {
@@ -62,8 +62,8 @@ func (j job) put(ctx context.Context, kind, name string, copyTo func(io.Writer) 
 	return file.commit(name)
 }
 
-// record adds a file to the node's manifest. A failure is only a warning, because the node may have died. That is when the backup
-// is needed most, so it must still be stored.
+// The method record adds a file to the node's manifest. A failure is only a warning, because the node may have died. The backup
+// is needed most in that case, so it must still be stored.
 func (j job) record(name string, size int64) {
 	if j.source.RecordFile == nil {
 		return

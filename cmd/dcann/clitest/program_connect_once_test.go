@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// traffic records the requests and connections that commands make to a federation's servers. It delays each request, to simulate
-// a round trip.
+// The type traffic keeps track of the requests and connections that commands make to a federation's servers. It delays each
+// request, to simulate a round trip.
 type traffic struct {
 	mu          sync.Mutex
 	requests    []string // METHOD PATH?QUERY

@@ -70,7 +70,7 @@ func (f *fieldTest) recordValues(kind registry.RecordKind) fieldValues {
 func (f *fieldTest) passportValues(strand registry.Digest) fieldValues {
 	values := f.recordValues(registry.Passport)
 	values[".Keys.Use"] = []any{[]registry.Use{registry.UseGrant}, []registry.Use{registry.UseAuth}}
-	// Make the keys unretired at first, because a DID document omits the uses of a retired key.
+	// Start with keys that are not retired, because a DID document omits the uses of a retired key.
 	slices.Reverse(values[".Keys.Retired"])
 	values[".Strands"] = []any{[]registry.Digest{strand}, []registry.Digest{registry.NewDecoy()}}
 	for _, field := range []string{".Name", ".LEI", ".Jurisdiction", ".Roles", ".Domain", ".Endpoints", ".Uses"} {
@@ -251,7 +251,8 @@ func (f *fieldTest) disclose(s registry.Strand) registry.Disclosure {
 	return d
 }
 
-// sign returns a signed operation that creates r. An organisation is created in the country of its jurisdiction.
+// The method sign returns a signed operation that creates r. If r is an organisation, it is created in the country of its
+// jurisdiction.
 func (f *fieldTest) sign(r registry.Record, strands ...registry.Disclosure) *registry.Operation {
 	d := wallet.Create(cmp.Or(r.Jurisdiction, f.country), &r)
 	d.Disclosures = strands

@@ -313,7 +313,8 @@ func (g callGraph) addFile(file *ast.File, info *types.Info, positions *token.Fi
 	})
 }
 
-// addCalls records, for each function called in n, its arguments and the functions that receive its result.
+// addCalls finds the function calls in n. For each called function, it saves the arguments and the functions that receive the
+// result.
 func (g callGraph) addCalls(n ast.Node, info *types.Info) {
 	ast.PreorderStack(n, nil, func(n ast.Node, around []ast.Node) bool {
 		call, ok := n.(*ast.CallExpr)
@@ -343,7 +344,7 @@ func callee(call *ast.CallExpr, info *types.Info) types.Object {
 	return nil
 }
 
-// scan records the literals, objects and global flags that n refers to.
+// The method scan collects the literals, objects and global flags that n refers to.
 func (c *references) scan(n ast.Node, info *types.Info) {
 	for n := range ast.Preorder(n) {
 		if literal, ok := n.(*ast.BasicLit); ok && literal.Kind == token.STRING {

@@ -64,8 +64,8 @@ func TestUnusedOrRepeatedFlagIsRejected(t *testing.T) {
 	})
 }
 
-// The packaged systemd units pass these flags before $OPTIONS, which may repeat them, so the commands must accept each flag
-// twice.
+// The packaged systemd units pass these flags, followed by $OPTIONS. Each command must accept the flags twice, because $OPTIONS
+// may repeat them.
 func TestFlagsSetBySystemdUnitsCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	backup := []string{"config", "default-dir", "keep", "retry"}

@@ -25,7 +25,8 @@ type guardFixture struct {
 	user *person
 }
 
-// variable creates the record or file that $name refers to, and returns its ID or path. $server and $admin stay unexpanded.
+// The method variable creates the record or file that $name refers to, and returns its ID or path. It does not expand $server or
+// $admin.
 func (f guardFixture) variable(name string) string {
 	p := f.user
 	switch name {

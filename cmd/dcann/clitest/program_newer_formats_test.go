@@ -49,7 +49,8 @@ func TestParsersDistinguishNewerFormatFromDamage(t *testing.T) {
 		expectNewer(t, "leaf", errorOfParse(merkle.ParseLeaf(append([]byte{version}, make([]byte, merkle.LeafSize-1)...))), newer)
 	}
 
-	// backup verifies a minimal archive that consists of the magic line and a header with its length and checksum.
+	// The backup function verifies a minimal archive. The archive has only the magic line, a header, and the header's length and
+	// checksum.
 	backup := func(magic, header string) error {
 		sum := sha256.Sum256([]byte(header))
 		b := append(binary.BigEndian.AppendUint32([]byte(magic), uint32(len(header))), header...)

@@ -19,7 +19,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// directWriters lists the source files and directories that may write files without Session.Write, keyed by the reason.
+// directWriters lists the source files and directories that may write files without Session.Write. Each key gives the reason for
+// the exception.
 var directWriters = map[string]string{
 	"it is the rule": "program/target.go",
 	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
@@ -53,7 +54,7 @@ var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|
 	`(WriteFile|WriteVia|Replace|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|Remove|RemoveAll|Truncate|CopyFS|Save|` +
 	`NewDraft|DraftFromFile)$|^bolt\.Open$`)
 
-// directWrites returns the functions used in source that write, replace or delete a file.
+// directWrites finds the functions that write, replace or delete a file, and returns those that the given source code uses.
 func directWrites(t *testing.T, source string) (found []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)

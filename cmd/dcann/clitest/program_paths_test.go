@@ -25,8 +25,8 @@ func TestServersRejectPathsWithUnexpandedTildeOrVariable(t *testing.T) {
 	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
 	tried := 0
 
-	// try checks that the flag f rejects a path with "~" or "$". Successive calls cycle through the path forms, and through the
-	// three ways to set a value: flag, environment variable and config file.
+	// The function try checks that the flag f rejects a path with "~" or "$". Each call uses the next form of path, and the next
+	// way to set a value: by flag, environment variable or config file.
 	try := func(words []string, f *pflag.Flag, prefix string) {
 		tried++
 		value := prefix + forms[tried%len(forms)]

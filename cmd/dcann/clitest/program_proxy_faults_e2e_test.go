@@ -124,8 +124,8 @@ func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 	return tr.fixture.tryAt(tr.action, rule, &site)
 }
 
-// Whichever request the proxy fails, a command must either really succeed, or exit as unavailable and succeed on a retry.
-// actionTrial.validate in fixture_proxy_trial_test.go checks that.
+// Whichever request the proxy disrupts, a command must either really succeed, or exit as unavailable and succeed on a retry. This
+// rule is checked by actionTrial.validate in fixture_proxy_trial_test.go.
 func TestFailedRequestNeverCausesFalseSuccess(t *testing.T) {
 	for _, table := range []actionTable{holderActions, companyActions, coalitionActions, providerActions} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
@@ -137,8 +137,8 @@ func TestFailedRequestNeverCausesFalseSuccess(t *testing.T) {
 	}
 }
 
-// If a proxy strips the headers that identify a gate, the wallet must check the form of each response, and read its
-// writes back.
+// If a proxy strips the headers that identify a gate, the wallet must check the form of each response, and read back whatever it
+// has written.
 func TestStrippedHeadersNeverCauseFalseSuccess(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := newProxyFixture(t, func(p *faultproxy.Proxy, gate http.Handler) string {

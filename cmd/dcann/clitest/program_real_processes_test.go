@@ -51,7 +51,7 @@ func TestGrantsWorkWithRealServerProcesses(t *testing.T) {
 		return stdout
 	}
 
-	// organisation registers and accredits an organisation, and returns its identifier.
+	// This helper registers and accredits an organisation, and returns the organisation's identifier.
 	organisation := func(name string, flags ...string) string {
 		orgAdmin.mustRun("key", "new", "--name", name)
 		orgAdmin.mustRun("key", "new", "--name", name+"-sign")

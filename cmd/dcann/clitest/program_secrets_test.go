@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// secrets has one test case for each row of the table of secrets in docs/reference/security.md.
+// The secrets map has one test case for each row of the table of secrets in docs/reference/security.md.
 var secrets = map[string]struct {
 	start    func(*testing.T) leak
 	realTime bool   // the test needs real sockets

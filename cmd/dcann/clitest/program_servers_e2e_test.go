@@ -22,7 +22,7 @@ func TestEveryServerBehavesAsDocumented(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			// The last argument is the certificate's serial number. checkProcess uses it to tell certificates apart.
+			// The last argument is the certificate's serial number, which lets checkProcess tell certificates apart.
 			pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 1)
 			writeText(t, s.file("server.yaml"), s.settings+"\n"+s.alias+": 127.0.0.1:0\n"+
 				"data: of-file\nready-file: of-file.json\ntls-cert: cert.pem\ntls-key: key.pem\nlog-format: json\nshutdown-delay: 10ms\n")

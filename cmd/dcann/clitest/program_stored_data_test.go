@@ -291,7 +291,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.start()
 }
 
-// snapshot copies the directories of a stopped server, and returns a function that puts the copies back.
+// The function snapshot copies the directories of a stopped server. It returns a function that puts the copies back.
 func snapshot(t *testing.T, dirs ...string) (rollBack func()) {
 	copies := map[string]string{}
 	for _, dir := range dirs {

@@ -29,7 +29,7 @@ type gateRound struct {
 	revoking, revoked     bool
 }
 
-// round runs the steps of one round until one fails. It revokes the grant only if size is odd.
+// The method round runs the steps of one round, and stops at the first failure. It revokes the grant only if size is odd.
 func (c *gateClient) round(file string, size int) (r gateRound, err error) {
 	r = gateRound{file: file, content: strings.Repeat(file, 1+size/len(file))}
 	if err = c.put(file, r.content); err != nil {
@@ -184,7 +184,7 @@ func TestGateSurvivesFullDisk(t *testing.T) {
 		f.check(round(1000)) // these grants stay live
 	}
 
-	// Prepare grants that were never used, so that a read on the full disk has to write a receipt.
+	// Prepare grants that have never been used. The first read with such a grant has to write a receipt, even on the full disk.
 	unread := func() (r gateRound) {
 		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustDepositGrant(), granted: true}
 	}

@@ -200,8 +200,8 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 		}
 	}
 
-	// With the right credential, the gate starts. The upstream rejects the file named "refused", and echoes the credential in its
-	// response.
+	// With the right credential, the gate starts. The upstream rejects the file named "refused" with a response that echoes the
+	// credential.
 	f.check(os.WriteFile(f.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
 	f.expectGate(program.ExitUsage, "no server to check", "check")
 	f.expectGate(program.ExitRefused, "credential", "check", "--upstream", server.URL)

@@ -128,7 +128,8 @@ func TestGateRestoreExplainsSkippedOrDamagedBackupFiles(t *testing.T) {
 		f.stop(os.Interrupt)
 		f.expectGate(program.ExitOK, "is passed over, because it lacks the content of files", "restore", "--plan", dir)
 
-		// This directory has no change files. It holds only a plain copy of the journal, and a backup with the suffix .damaged.
+		// The directory "offsite" has no change files. It holds only a plain copy of the journal, and a backup with the suffix
+		// .damaged.
 		f.check(os.Mkdir(f.file("offsite"), 0o700))
 		damaged := strings.Replace(filepath.Base(backup), ".backup", ".damaged.backup", 1)
 		f.check(os.Link(backup, f.file("offsite/"+damaged)))

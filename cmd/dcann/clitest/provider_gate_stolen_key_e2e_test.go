@@ -52,7 +52,8 @@ func (w *twoCountries) follower() *federation.Follower {
 	return f
 }
 
-// withPublicStrand returns a new passport at a registry, with a public strand at the provider.
+// withPublicStrand creates a passport at the given registry, and returns its ID. The passport has a public strand that points to
+// the provider.
 func (f *twoCountries) withPublicStrand(registryURL string) string {
 	p := newPerson(f.t, registryURL)
 	p.env = []string{"DCANN_ZONE=" + f.zone, "DCANN_ZONE_ROOT=" + f.zone + "/1.root.json"}
@@ -118,7 +119,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	awaitEndpoints(atHome, 0)
 	awaitEndpoints(abroad, 0)
 
-	// With the new key, and xb cut off, the gate can accept only the strand in its own country.
+	// The gate gets the new key while xb is still cut off, so it can accept only the strand in its own country.
 	key, err := wallet.ReadKey(next)
 	f.check(err)
 	v.config.Key = key

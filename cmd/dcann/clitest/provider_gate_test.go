@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The test follows a customer through the provider's commands: invitation, quota, bill and erasure. expectGate runs a subcommand
-// of "dcann gate", and expects an exit code and a text, which may be empty.
+// The test follows a customer through the provider's commands: invitation, quota, bill and erasure. The helper expectGate runs a
+// subcommand of "dcann gate", and checks its exit code and output. The expected text may be empty.
 func TestCustomerCanBeBilledAndErased(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "") // with the default data directory

@@ -198,8 +198,8 @@ func TestGateCreatedByInitCanBeRestoredOnNewMachine(t *testing.T) {
 			return p.tryLine("gate promote --config ./vault/gate.yaml --yes") == nil
 		})
 
-		// The journal that recorded the redeemed invitation is lost, so the provider must add the folder again before "gate
-		// customer erase" can find it.
+		// The redeemed invitation was recorded in the journal, which is now lost. The provider must therefore add the folder
+		// again, so that "gate customer erase" can find the folder.
 		erase := p.words("gate customer erase --config ./vault/gate.yaml --yes %s", passport)
 		p.expectExit(program.ExitOK, `repeat "dcann gate place add"`, erase...)
 		p.runLine("gate place add --config ./vault/gate.yaml %s files accounts/0", passport)

@@ -39,8 +39,8 @@ func (v *gatelessVault) customer(visibility, path string) (added addedStrand) {
 	return added
 }
 
-// strand returns the arguments for "dcann strand accept" or "dcann strand withdraw". It sleeps a second first, so that each
-// statement gets a new timestamp.
+// The method strand returns the arguments for "dcann strand accept" or "dcann strand withdraw". It sleeps a second first, so that
+// each statement gets a new timestamp.
 func (v *gatelessVault) strand(verb string, args ...string) []string {
 	time.Sleep(time.Second)
 	return append([]string{"strand", verb, "--key", v.file("Vault sign"), "--provider", v.id}, args...)

@@ -23,7 +23,7 @@ func TestExplorerShowsKeysProvidersAndHistory(t *testing.T) {
 		p := registerProvider(t)
 		p.mustRun("org", "status", "--accreditation-key", p.accreditation, "--status", "active", p.id)
 
-		// Operation 1 retires the provider's first key, sign-1. Operation 2 declares its replacement, sign-2, stolen.
+		// Operation 1 retires the provider's first key, sign-1, and replaces it with sign-2. Operation 2 declares sign-2 stolen.
 		p.runLine("org update DID --key ./owner.pem --replace ./new.pem").expect(program.ExitOK)
 		p.runLine("org update DID --yes --key ./owner.pem --stolen sign-2").expect(program.ExitOK)
 

@@ -22,7 +22,7 @@ const (
 	openingBytes = 41
 )
 
-// row is the state of one subject.
+// A row is the state of one subject.
 type row struct {
 	key     merkle.Key
 	opening merkle.Opening
@@ -33,7 +33,7 @@ type row struct {
 	changed bool
 }
 
-// bucket holds all rows in one key range, sorted by key.
+// A bucket holds all rows in one key range, sorted by key.
 type bucket struct {
 	last merkle.Key
 	rows []row
@@ -75,7 +75,7 @@ func (l *loadedRows) find(k merkle.Key) (*bucket, int) {
 	return b, sort.Search(len(b.rows), func(i int) bool { return bytes.Compare(b.rows[i].key[:], k[:]) >= 0 })
 }
 
-// row returns the row of k, and adds an empty one if there is none.
+// The method row returns the row for key k, and adds an empty row if there is none.
 func (l *loadedRows) row(k merkle.Key) *row {
 	b, at := l.find(k)
 	if at == len(b.rows) || b.rows[at].key != k {

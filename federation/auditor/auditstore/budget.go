@@ -36,7 +36,7 @@ type MemoryBudget struct {
 	cache  *pebble.Cache
 }
 
-// share is one store's part of a MemoryBudget.
+// A share is one store's part of a MemoryBudget.
 type share struct {
 	large bool
 	extra int64 // memtable size beyond minMemTableBytes, in bytes
@@ -49,7 +49,7 @@ func (b *MemoryBudget) SetLogCount(n int) {
 	b.logs = n
 }
 
-// acquire returns the shared cache and the memtable size for d. The caller must call release.
+// The method acquire returns the shared cache and the memtable size for d. The caller must later call b.release.
 func (b *MemoryBudget) acquire(d *database) (cache *pebble.Cache, memTableBytes uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -68,7 +68,7 @@ func (b *MemoryBudget) acquire(d *database) (cache *pebble.Cache, memTableBytes 
 	return b.cache, uint64(minMemTableBytes + own.extra)
 }
 
-// isResized records an open store's number of subjects, and reports whether acquire would now return a different memtable size.
+// isResized records an open store's number of subjects, and reports whether b.acquire would now return a different memtable size.
 func (b *MemoryBudget) isResized(d *database, subjects int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// database is a Pebble database without a write-ahead log. A crash can lose the newest batches, but never part of a batch.
+// The type database is a Pebble database without a write-ahead log. A crash can lose the newest batches, but never part of a
+// batch.
 type database struct {
 	fs     vfs.FS
 	dir    string
@@ -34,7 +35,7 @@ func newDatabase(on vfs.FS, dir string, budget *MemoryBudget) *database {
 	return &database{fs: on, dir: dir, budget: budget, disk: pebbledisk.New(on, dir, false, func(error) {})}
 }
 
-// start runs the given function in the background. Call start only after d.wait has returned nil.
+// The method start runs the given function in the background. Call it only after d.wait has returned nil.
 func (d *database) start(call func() error) {
 	result := make(chan error, 1)
 	d.pending = result
@@ -64,8 +65,8 @@ func (d *database) wait() error {
 	}
 }
 
-// open opens or creates the database, unless it is already open. Every operation calls it first, because a failed resize leaves
-// the database closed.
+// The method open opens or creates the database, unless the database is already open. Every operation calls this method first,
+// because a failed resize leaves the database closed.
 func (d *database) open() error {
 	if err := d.wait(); err != nil || d.db != nil {
 		return err
@@ -122,7 +123,7 @@ func (d *database) resize(subjects int64) error {
 	return d.wait()
 }
 
-// options returns the options for Pebble. It acquires the store's share of the budget, which the caller must release.
+// The method options returns the options for Pebble. It acquires the store's share of the budget, which the caller must release.
 func (d *database) options(lock *pebble.Lock) *pebble.Options {
 	o := &pebble.Options{
 		Lock:                        lock,
@@ -169,8 +170,8 @@ func (d *database) flush() error {
 	return d.wait()
 }
 
-// close flushes and closes the database. If the disk is failing, close returns the disk's error, and finishes in the background
-// once the disk recovers.
+// The method close flushes and closes the database. If the disk is failing, it returns the disk's error, and finishes in the
+// background once the disk recovers.
 func (d *database) close() error {
 	err := d.flush()
 	if _, diskErr := d.disk.WriteFailure(); diskErr != nil && !errors.Is(err, ErrDamaged) {

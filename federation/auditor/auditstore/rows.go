@@ -55,13 +55,14 @@ func checksum(key, value []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value)
 }
 
-// put adds a row and its checksum to batch. It appends the checksum to value, and so may write to value's backing array.
+// The function put adds a row and its checksum to the batch. It appends the checksum to the "value" slice, and so may write to
+// that slice's backing array.
 func put(batch *pebble.Batch, key, value []byte) {
 	value = binary.BigEndian.AppendUint32(value, checksum(key, value))
 	_ = batch.Set(key, value, nil) // only an indexed batch can fail
 }
 
-// verified checks the checksum of a stored row, and returns the value without it.
+// The function verified checks the checksum of a stored row, and returns the value without the checksum.
 func verified(key, stored []byte) ([]byte, error) {
 	end := len(stored) - crc32.Size
 	if end < 0 || binary.BigEndian.Uint32(stored[end:]) != checksum(key, stored[:end]) {

@@ -45,7 +45,7 @@ type LogPosition struct {
 type Store struct {
 	db      *database
 	head    LogPosition
-	top     merkle.Map // set by LoadMap
+	top     merkle.Map // set by LoadMerkleMap
 	flushed int64      // head.Size when the last flush was started
 }
 
@@ -146,7 +146,7 @@ func (s *Store) SetLeafCheckProgress(progress LeafCheckProgress) error {
 	return nil
 }
 
-// apply commits a batch in the background. The store's next call waits for it.
+// The method apply commits a batch in the background. The store's next call waits for that commit.
 func (s *Store) apply(batch *pebble.Batch) {
 	s.db.start(func() error {
 		defer batch.Close()

@@ -55,8 +55,8 @@ func (u *Update) Edit(subject merkle.Key) (*merkle.Opening, *audit.SubjectState)
 	return &r.opening, &r.note
 }
 
-// MapRoot returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does not match
-// the map. The values that Edit has returned are therefore verified only once Root succeeds.
+// MapRoot returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does not
+// match the map. The values that Edit has returned are therefore verified only once MapRoot succeeds.
 func (u *Update) MapRoot() (merkle.Hash, error) {
 	slices.SortFunc(u.edited, compareKeys)
 	u.edited = slices.Compact(u.edited)

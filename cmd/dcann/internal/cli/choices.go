@@ -14,7 +14,7 @@ func RestrictFlagValues(c *cobra.Command, flagName string, allowedValues ...stri
 }
 
 // RegisterFlagCompletions registers shell completions for the restricted flags of c and its subcommands. Call it only when the
-// shell asks for completions. Cobra stores them in a global map, and that map keeps the whole command tree in memory.
+// shell asks for completions. Cobra stores registered completions in a global map, which keeps the whole command tree in memory.
 func RegisterFlagCompletions(c *cobra.Command) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if values := program.AllowedValuesOf(f); values != nil {

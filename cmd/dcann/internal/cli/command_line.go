@@ -34,8 +34,8 @@ var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|ret
 	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
 
 // checkEmpty rejects an empty value for the flags that match neverEmpty. Such a value usually comes from an unset shell variable.
-// Ignoring it is unsafe: for example, a recovery would leave a stolen key in place. "dcann serve" is exempt, because an empty
-// value there overrides the configuration file.
+// Ignoring an empty value is unsafe: for example, a recovery would leave a stolen key in place. "dcann serve" is exempt, because
+// an empty value there overrides the configuration file.
 func checkEmpty(s *program.Session, c *cobra.Command) error {
 	if c.Name() == "serve" {
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// harmless lists the global flags that every command accepts, even if it ignores them. --timeout and --retry only limit waiting,
-// and -o also sets the format of errors.
+// The variable harmless lists the global flags that every command accepts, even if it ignores them. The flags --timeout and
+// --retry only limit waiting, and -o also sets the format of errors.
 var harmless = []string{"timeout", "retry", "output"}
 
 // RejectIgnoredFlags rejects command-line flags that would have no effect: a global flag that c does not read, or a
@@ -40,7 +40,7 @@ func RejectIgnoredFlags(s *program.Session, c *cobra.Command, usedGlobalFlags *p
 	})
 }
 
-// eachTyped calls visit for each flag on the command line, in order, and stops at the first error.
+// eachTyped calls the "visit" function for each flag on the command line, in order, and stops at the first error.
 func eachTyped(s *program.Session, c *cobra.Command, visit func(f *pflag.Flag, value string) error) (err error) {
 	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
 	typed.AddFlagSet(c.Flags())
@@ -66,8 +66,8 @@ var passedByUnits = map[string]string{
 }
 
 // lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. The systemd backup service may
-// repeat any flag, because a per-server variable overrides $OPTIONS. lastWins recognises that service by --default-dir, since no
-// other caller passes that flag.
+// repeat any flag, because a per-server variable overrides $OPTIONS. That service is the only caller that passes --default-dir,
+// so lastWins recognises it by that flag.
 func lastWins(c *cobra.Command, flag string) bool {
 	if c.Flags().Changed("default-dir") {
 		return true

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// caught is never read: a server that is starting has nothing to reload.
+// The channel "caught" is never read, because a server that is starting has nothing to reload.
 var caught = make(chan os.Signal, 1)
 
 func init() { signal.Notify(caught, syscall.SIGHUP) }

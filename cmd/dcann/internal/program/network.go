@@ -41,7 +41,7 @@ func (n *Network) Go(work func(context.Context)) {
 	n.background.Go(func() { work(n.life) })
 }
 
-// Close cancels and waits for the work started with the Go method, and closes idle connections.
+// Close cancels the work that Network.Go has started, waits for it to end, and closes idle connections.
 func (n *Network) Close() {
 	n.end()
 	n.background.Wait()

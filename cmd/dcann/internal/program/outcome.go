@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// outcome records the events of a run that FinishCommand must report, even if the command itself succeeds.
+// An outcome holds the events of a run that FinishCommand must report, even if the command itself succeeds.
 type outcome struct {
 	// typedTrust and typedPassphrase are true only for flags on the command line. An environment variable is allowed to go
 	// unused.
@@ -22,8 +22,8 @@ type outcome struct {
 	parent                      *Session // see NewIsolatedSession
 }
 
-// RememberExplicitFlags records whether --trust and --passphrase-file are on the command line. The root command calls
-// it before it applies the environment.
+// RememberExplicitFlags records whether --trust and --passphrase-file are on the command line. The root command calls it before
+// setting flags from environment variables.
 func (s *Session) RememberExplicitFlags(flags *pflag.FlagSet) {
 	s.outcome.typedTrust = flags.Changed("trust")
 	s.outcome.typedPassphrase = flags.Changed("passphrase-file")

@@ -25,7 +25,8 @@ func (n *Network) WithRetries(next http.RoundTripper) http.RoundTripper {
 	return retrying{next, n.outages()}
 }
 
-// outages returns the outage tracker that all transports of this run share, so that each outage is waited for only once.
+// The method outages returns the outage tracker that all transports of this run share, so that the run waits for each outage only
+// once.
 func (n *Network) outages() *listretry.OutageTracker {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -54,7 +54,6 @@ func (p *Progress) SetItemsDone(itemsDone int, fractionDone float64) {
 // IsVisible reports whether stderr is a terminal, so that the progress is shown.
 func (p *Progress) IsVisible() bool { return p.w != nil }
 
-// ClearLine clears the line.
 func (p *Progress) ClearLine() {
 	if p.w != nil && !p.told.IsZero() {
 		fmt.Fprint(p.w, "\r\x1b[K")

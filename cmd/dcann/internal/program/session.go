@@ -59,7 +59,7 @@ type Session struct {
 	targets map[string]OutputKind // output paths that the root command has checked
 	outcome outcome
 
-	parts   sync.Once // initialises keyring and network
+	parts   sync.Once // initialises the "keyring" and "network" fields
 	keyring *keyring.Keyring
 	network Network
 	zone    sharedZone

@@ -101,7 +101,7 @@ func checkUnambiguous(valueType, typed string) error {
 			input.NormaliseInt(number), asFraction(number))
 	}
 
-	bytes, _ := strconv.Atoi(number) // bytes is 0 if the number has a unit
+	bytes, _ := strconv.Atoi(number) // the result is 0 if the number has a unit
 	if valueType == "size" && bytes > 0 && bytes < smallSize {
 		return fmt.Errorf("a small size needs a unit: write %dMiB, for example, or %[1]dB if you mean bytes", bytes)
 	}

@@ -73,7 +73,8 @@ func (t OutputKind) streams() bool {
 	return t == NewOrStdout || t == ResultsFile || t == SampleFile || t == DownloadFile || t == BackupFile
 }
 
-// CheckSafeToWrite returns an error if writing a file of kind t at path would destroy an unrelated file. It modifies nothing.
+// CheckSafeToWrite returns an error if writing a file of kind t to the given path would destroy an unrelated file. It modifies
+// nothing.
 func (t OutputKind) CheckSafeToWrite(path string) error {
 	switch {
 	case path == "", path == StdoutPath && t.streams():

@@ -20,8 +20,8 @@ var earlierFiles = map[OutputKind]*regexp.Regexp{
 	SampleFile:  regexp.MustCompile(`^HTTP/1\.\d 201 `),
 }
 
-// recognises reports whether a file is of kind t or is blank, judging by its first bytes. A blank file is empty or full of zeros,
-// and can result from a crash.
+// The method recognises reports whether a file is of kind t or is blank, judging by the file's first bytes. A blank file is empty
+// or full of zeros, and can result from a crash.
 func (t OutputKind) recognises(start []byte) bool {
 	blank := len(start) < keyfile.MaxBytes && len(bytes.Trim(start, "\x00\r\n")) == 0
 	return blank || earlierFiles[t].Match(start)

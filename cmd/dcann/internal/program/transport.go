@@ -44,7 +44,8 @@ func (n *Network) ReloadingTLSConfig() (func() *tls.Config, error) {
 	return watched.Value, nil
 }
 
-// CAFileWarningsFunc returns a function that warns if the --ca file has become unusable. Call Warnings after the transports are created.
+// CAFileWarningsFunc returns a function that warns if the --ca file has become unusable. Call CAFileWarningsFunc only after the
+// transports are created.
 func (n *Network) CAFileWarningsFunc() func() []string {
 	watched := n.tls
 	return func() []string { return watched.Warnings("ca") }
@@ -68,7 +69,7 @@ func loadTLS(ca string, insecure bool) (*tls.Config, error) {
 	return config, nil
 }
 
-// transport adds advice to the error if the registry's certificate is rejected.
+// The type transport adds advice to the error if the registry's certificate is rejected.
 type transport struct {
 	next http.RoundTripper
 	ca   string // --ca
@@ -141,7 +142,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return res, err
 }
 
-// advice suggests a fix for a certificate verification error.
+// The method advice suggests a fix for a certificate verification error.
 func (t transport) advice(err error) string {
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, elsewhere := errors.AsType[x509.HostnameError](err)

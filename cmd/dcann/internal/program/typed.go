@@ -122,8 +122,8 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 	return line.String(), err
 }
 
-// clean normalises a string flag's value. It returns most unparsable values unchanged. Rejecting them is left to the command,
-// because only the command knows which other values the flag accepts. Free text and file names are not changed.
+// The function clean normalises a string flag's value. It returns most unparsable values unchanged. Rejecting them is left to the
+// command, because only the command knows which other values the flag accepts. Free text and file names are not changed.
 func clean(f *pflag.Flag, typed string) (string, error) {
 	if typed == "" {
 		return "", nil

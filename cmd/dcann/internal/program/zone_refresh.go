@@ -33,7 +33,7 @@ type sharedZone struct {
 type zoneRefresh struct {
 	follower *federation.Follower
 	began    time.Time
-	done     chan struct{} // closed when the refresh ends; read err only after that
+	done     chan struct{} // closed when the refresh ends; read the "err" field only after that
 	err      error
 	reported atomic.Bool // a caller has received the result
 }
@@ -90,7 +90,7 @@ func (s *Session) CachedZoneFollower() *federation.Follower {
 }
 
 // FollowZone waits for the zone refresh, and returns the root zone's follower. If the refresh fails but the wallet directory has
-// a cached zone, it warns and uses that. The error can be ErrNoZone.
+// a cached zone, FollowZone warns and uses the cached zone. The error can be ErrNoZone.
 func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) {
 	refresh, err := s.beginZone()
 	if err != nil {

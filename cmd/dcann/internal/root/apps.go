@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// addApplications adds the application commands to root. registry.go lists their names. Unless the "whole" argument is true, it
-// adds only the commands that s.Args may need.
+// addApplications adds the application commands to the root command. Unless the "whole" argument is true, it adds only the
+// commands that s.Args may need. The commands' names are also listed in registry.go.
 func addApplications(s *program.Session, root *cobra.Command, whole bool) {
 	applicationClients.addTo(root, s, whole)
 	addApplicationServers(s, root, whole)

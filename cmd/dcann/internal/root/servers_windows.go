@@ -27,7 +27,7 @@ func addApplicationServers(*program.Session, *cobra.Command, bool) {} // the app
 
 func walletHostCommands(*program.Session) []*cobra.Command { return absent(walletHostNames) }
 
-// absent returns stub commands that ignore their arguments, and say on which systems the real commands run.
+// The function absent returns stub commands. A stub ignores its arguments, and says on which systems the real command runs.
 func absent(names string) (all []*cobra.Command) {
 	refuse := func(c *cobra.Command, _ []string) error {
 		return errtag.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+

@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// release is the version number of the newest entry in CHANGELOG.md. A build between two releases carries the next release's
-// number.
+// The constant release is the version number of the newest entry in CHANGELOG.md. A build between two releases carries the next
+// release's number.
 const release = "0.22.0"
 
-// version is the version that a packager has set, or empty.
+// The variable version holds the version that a packager has set, or "".
 var version string
 
 // Version returns the version of this binary. That is the packager's version, or else the module version that the Go toolchain

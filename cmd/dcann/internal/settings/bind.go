@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/internal/settingtag"
 )
 
-// BindStructFlags adds a flag for each field of the struct that settings points to. If names are given, it adds only those flags.
+// BindStructFlags adds a flag for each field of a struct. The "settings" argument is a pointer to that struct. If onlyFlagNames
+// is not empty, only those flags are added.
 func BindStructFlags(flags *pflag.FlagSet, settings any, onlyFlagNames ...string) {
 	for _, field := range settingtag.TaggedFields(settings) {
 		if onlyFlagNames == nil || slices.Contains(onlyFlagNames, field.Name) {

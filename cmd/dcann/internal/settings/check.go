@@ -71,8 +71,8 @@ func CheckConfigFile(session *program.Session, kinds []Kind, path string) Config
 	return result
 }
 
-// problems reads the settings and the files that they name, and returns every problem found. The result may contain nils. It
-// writes nothing, and makes no network requests.
+// The method problems reads the settings and the files that they name, and returns every problem found. The result may contain
+// nils. The method writes nothing, and makes no network requests.
 func (s *Settings) problems() []error {
 	if err := s.read(); err != nil {
 		return []error{err}

@@ -11,7 +11,7 @@ import (
 // FollowedCountries is the "follow" setting: the countries whose logs a resolver or a gate follows.
 type FollowedCountries struct{ codes []string }
 
-// AddFlag defines the --follow flag. program.SetFlag validates its values.
+// AddFlag defines the --follow flag, whose values are validated by program.SetFlag.
 func (s *FollowedCountries) AddFlag(f *pflag.FlagSet) {
 	f.StringSliceVar(&s.codes, "follow", nil,
 		"`countries` whose logs to follow, such as de,fr, or all: changes apply within seconds, and unchanged records stay cached for a day")

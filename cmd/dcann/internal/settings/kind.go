@@ -29,8 +29,8 @@ type Kind struct {
 	OrgSetting string
 
 	DefaultAddress string // the default listen address; if empty, listening is optional
-	// UsesListenFlag names the address setting "listen", with "http" as an alias. If it is false, "http" is the name and "listen"
-	// the alias.
+	// If UsesListenFlag is true, the address setting is called "listen", and "http" is its alias. Otherwise the setting is called
+	// "http", and "listen" is the alias.
 	UsesListenFlag bool
 	Grace          time.Duration // the default of --shutdown-grace
 	FewConnections bool          // the server is not public, so few clients connect
@@ -48,7 +48,8 @@ type Kind struct {
 	HasShortEnvName func(setting string) bool
 
 	LogFormatFromOutput bool // --log-format defaults to --output
-	// Watchdog, if set, makes systemd wait for startup. systemd then restarts the server if it sends no heartbeat for this long.
+	// Watchdog, if set, makes systemd wait for the server to start. After that, systemd restarts the server if the server sends
+	// no heartbeat for this long.
 	Watchdog       time.Duration
 	HasSecretsFile bool // the unit reads variables from a file beside the configuration
 	HasBackups     bool // the server has the backup settings
@@ -137,8 +138,8 @@ func (s *Settings) Serve(ctx context.Context, args []string) error {
 	return program.ClassifyConfigError(server.Run(ctx, p, func(ctx context.Context) (server.Server, error) { return s.open(ctx, p) }))
 }
 
-// checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command checks such paths too,
-// but cannot see one that comes from the configuration file or the environment.
+// checkReadyFile returns an error if the ready file would overwrite an unrelated file. The root command checks output paths too,
+// but it cannot see a path that comes from the configuration file or the environment.
 func (s *Settings) checkReadyFile() error {
 	if err := program.ReadyFile.CheckSafeToWrite(s.ReadyFile); err != nil {
 		return errtag.Usagef("--ready-file: %w", err)
@@ -146,7 +147,7 @@ func (s *Settings) checkReadyFile() error {
 	return nil
 }
 
-// open runs all checks, and then opens the server. Nothing is written if a check fails.
+// The method open runs all checks, and then opens the server. Nothing is written if a check fails.
 func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
 	s.Session.Keyring().UseServerAgentTimeout()
 	if err := s.Role.Load(s); err != nil {

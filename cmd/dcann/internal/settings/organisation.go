@@ -70,7 +70,7 @@ func (o *OrgSettings) check(s *Settings) error {
 // OrganisationID returns the identifier of the organisation that runs the server. It is valid once the settings are read.
 func (s *Settings) OrganisationID() registry.ID { return registry.ID(s.Org.id) }
 
-// key splits the sign-key setting, [ID=]FILE, into its parts. The ID may be empty.
+// The method key splits the sign-key setting, [ID=]FILE, into its parts. The ID may be empty.
 func (o *OrgSettings) key() (id, file string) {
 	if id, file, named := strings.Cut(o.signKey, "="); named {
 		return id, file

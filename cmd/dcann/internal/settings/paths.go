@@ -42,7 +42,7 @@ func setFrom(f *pflag.Flag, dir, value string) error {
 	return program.SetFlag(f, mapPaths(f, value, func(path string) string { return pathFrom(dir, path) }))
 }
 
-// mapPaths applies replace to each path in a flag's value, and returns the result.
+// mapPaths calls the "replace" function on each path in a flag's value, and returns the rewritten value.
 func mapPaths(f *pflag.Flag, value string, replace func(path string) string) string {
 	if _, ok := f.Annotations[IsPath]; ok {
 		return replace(value)
@@ -83,7 +83,7 @@ func pathFrom(dir, path string) string {
 	return filepath.Join(dir, path)
 }
 
-// unexpanded matches a path's prefix, up to and including the first element that a shell would expand.
+// The pattern "unexpanded" matches a path's prefix, up to and including the first element that a shell would expand.
 var unexpanded = regexp.MustCompile(`^(?:~|(?:.*?/)??\$[A-Za-z_]|.*?\$\{\w+\})[^/]*`)
 
 // checkPaths rejects a path that contains "~" or a shell variable, because the server would create a new, empty directory with

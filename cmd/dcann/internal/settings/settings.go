@@ -19,7 +19,7 @@ type Settings struct {
 	Session *program.Session
 	Flags   *pflag.FlagSet
 	Args    []string // positional command-line arguments
-	Role    Reader   // a Role or a StandaloneServer
+	Role    Reader   // an HTTPServerRole or a StandaloneServer
 
 	// Service holds the data directory and the public address. Role.Check may clear Service.HTTP, so that the server does not
 	// listen.
@@ -34,7 +34,7 @@ type Settings struct {
 
 	// The role may set these.
 	Marker server.FirstStartMarker // see SetPreviousRunMarker
-	// Unit holds what else the systemd unit needs, such as writable directories. Check sets it.
+	// Unit holds anything else that the systemd unit needs, such as writable directories. Role.Check sets it.
 	Unit     SystemdUnit
 	Warnings []string // valid but unsafe settings, which "dcann config check" reports
 	// Forecast returns the errors or Warnings that the server is expected to hit at its next start. Only "dcann config check"
@@ -97,7 +97,7 @@ func (k Kind) addressNames() (name, alias string) {
 	return "http", "listen"
 }
 
-// variable returns the server-specific environment variable for a setting, DCANN_<NAME>_<SETTING>.
+// The method variable returns the name of the server-specific environment variable for a setting, DCANN_<NAME>_<SETTING>.
 func (s *Settings) variable(name string) string {
 	return program.EnvName(s.kind.Name + "-" + name)
 }
@@ -109,8 +109,8 @@ func IsClientSetting(name string) bool {
 }
 
 // AddFlagsToSubcommand adds the named server flags to c, which is a subcommand of the server's command. Call
-// ApplyEnvAndConfigFile on the returned Settings. They then hold the values that the server would read from the same environment
-// and file.
+// ApplyEnvAndConfigFile on the returned Settings. After that call, the Settings hold the values that the server would read from
+// the same environment and file.
 func (k Kind) AddFlagsToSubcommand(session *program.Session, c program.Command, flagNames ...string) *Settings {
 	s := k.NewSettings(session)
 	for _, name := range flagNames {
@@ -141,8 +141,8 @@ func (s *Settings) RequireNonEmpty(settingNames ...string) error {
 	return nil
 }
 
-// read calls ApplyEnvAndConfigFile, and validates the settings. It does not open the files that they name. The error is a usage
-// error.
+// The method read calls ApplyEnvAndConfigFile, and validates the settings. It does not open the files that the settings name. The
+// error is a usage error.
 func (s *Settings) read() (err error) {
 	k := s.kind
 	if format := s.Flags.Lookup("log-format"); k.LogFormatFromOutput && !format.Changed && s.Session.Output == "json" {
@@ -177,10 +177,10 @@ func (s *Settings) read() (err error) {
 	return program.ClassifyConfigError(httpservice.CheckListenAddresses(s.addresses()...))
 }
 
-// ListenAddressAnnotation is the annotation for a Role's setting whose value is an additional listen address.
+// ListenAddressAnnotation marks a server-specific setting whose value is an additional listen address.
 const ListenAddressAnnotation = "dcann_address"
 
-// addresses returns the settings that say where the server listens.
+// The method addresses returns the settings that say where the server listens.
 func (s *Settings) addresses() []httpservice.ListenAddress {
 	public, _ := s.kind.addressNames()
 	all := []httpservice.ListenAddress{{Setting: public, Value: s.Service.HTTP}, {Setting: "monitor", Value: s.Org.Monitor}}

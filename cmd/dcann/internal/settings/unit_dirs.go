@@ -22,7 +22,7 @@ type HostRequirements struct {
 	Addresses []string // listen addresses
 }
 
-// values returns the machine-dependent values for the unitFile template.
+// The method values returns the machine-dependent values for the unitFile template.
 func (n HostRequirements) values() map[string]any {
 	values := map[string]any{"User": n.User, "Usage": program.ExitUsage, "Capability": "", "PrivateTmp": "yes"}
 	if privileged(n.Addresses) {
@@ -101,8 +101,8 @@ func isShared(dir string) bool {
 		/var/spool /var/tmp`), strings.Replace(dir, "/var/run/", "/run/", 1))
 }
 
-// belowRun returns the RuntimeDirectory name for dir, if dir is under /run. /run is empty after each boot, so systemd must create
-// the directory.
+// belowRun returns the RuntimeDirectory name for dir, if dir is under /run. Such a directory must be created by systemd, because
+// /run is empty after each boot.
 func belowRun(dir string) (string, bool) {
 	return strings.CutPrefix(strings.TrimPrefix(dir, "/var"), "/run/")
 }

@@ -28,8 +28,8 @@ func (u SystemdUnit) defaultUser() string {
 	return u.Name
 }
 
-// hidden returns the paths in packageFiles that the server does not use. The unit makes them inaccessible, because servers that
-// share a user could otherwise read each other's files.
+// The method hidden returns the paths in packageFiles that the server does not use. The unit makes them inaccessible, because
+// servers that share a user could otherwise read each other's files.
 func (n HostRequirements) hidden() []string {
 	used := slices.Concat([]string{n.Data, n.Backups}, n.Writes, n.Reads)
 	for _, path := range used {

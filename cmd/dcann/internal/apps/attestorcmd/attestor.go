@@ -93,7 +93,7 @@ the customer has two linked passports until then.`,
 	})
 }
 
-// role holds the settings that are specific to an attestor.
+// The type role holds the settings that are specific to an attestor.
 type role struct {
 	config attestor.Config
 	secret *pemfile.WatchedFile[string] // nil without SecretFile

@@ -118,7 +118,7 @@ func parseQuestions(text []byte) (*compare.Questions, error) {
 	return q, err
 }
 
-// term returns the full IRI of the term that the user typed.
+// The function term converts a vocabulary term that the user typed to its full IRI.
 func term(v input.Vocabulary, prefix, typed string) (string, error) {
 	name, err := v.ParseTerm(typed)
 	return prefix + strings.TrimPrefix(name, prefix), err
@@ -207,8 +207,8 @@ func checks(s coalition.Status) readiness.CheckList {
 	}
 }
 
-// providers lists the active providers of all countries. The list is unverified, so each provider's record is verified later,
-// before its gate is contacted.
+// The function providers returns the active providers of all countries. The list is unverified, so each provider's record is
+// verified later, before its gate is contacted.
 func providers(ctx context.Context, r *orgserver.TrustedRegistries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		listed, err := providersIn(ctx, r, country)

@@ -62,7 +62,7 @@ func AddAccessRequestFlags(f *pflag.FlagSet) func() (grant.Ask, error) {
 	return r.ask
 }
 
-// ask converts the flags to a grant.Ask. Most validation happens later, when the Ask is signed.
+// The method ask converts the flags to a grant.Ask. Most validation happens later, when the Ask is signed.
 func (r *askFlags) ask() (grant.Ask, error) {
 	ask := r.Ask
 	f := r.flags

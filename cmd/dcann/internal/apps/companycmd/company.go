@@ -82,8 +82,8 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	return run(c)
 }
 
-// withGrant calls run() with two arguments: a client for the grant's company, and the newest grant in the grant file. If the
-// grant is replaced during the call, its successor is appended to the file.
+// withGrant calls the "run" function with two arguments: a client for the grant's company, and the newest grant in the grant
+// file. If the grant is replaced during the call, its successor is appended to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
 	saved, err := program.ReadTextFile(file, program.MaxGrantFileSize)

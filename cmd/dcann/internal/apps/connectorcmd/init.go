@@ -131,7 +131,8 @@ func (o *initOptions) run(ctx context.Context) error {
 	return o.report(record, settings, uses)
 }
 
-// read parses and validates the settings text as the connector does. The id is empty if the settings name no company yet.
+// The method read parses and validates the settings text as the connector does. The returned id is empty if the settings do not
+// name a company yet.
 func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, none connector.Settings, _ error) {
 	s := Kind.AddFlagsToSubcommand(o.session, nil)
 	r := roleOf(s)
@@ -181,7 +182,7 @@ func usesOf(s connector.Settings) (uses []registry.Purpose, _ error) {
 	return uses, nil
 }
 
-// uncovered returns the needed uses that no existing use covers. It compares only purposes and classes, not bounds.
+// The function uncovered returns the needed uses that no existing use covers. It compares only purposes and classes, not bounds.
 func uncovered(needed, have []registry.Purpose) []registry.Purpose {
 	return slices.DeleteFunc(slices.Clone(needed), func(n registry.Purpose) bool {
 		return slices.ContainsFunc(have, func(h registry.Purpose) bool {
@@ -191,13 +192,13 @@ func uncovered(needed, have []registry.Purpose) []registry.Purpose {
 	})
 }
 
-// listed is the part of a company's record that a connector depends on.
+// The type listed holds the part of a company's record that a connector depends on.
 type listed struct {
 	Domain string             `json:"domain"`
 	Uses   []registry.Purpose `json:"uses"`
 }
 
-// complete adds any missing uses to the company's record, and returns the record.
+// The method complete adds any missing uses to the company's record, and returns the record.
 func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []registry.Purpose) (wire.Record, error) {
 	r, err := o.dir.FetchOrgRecord(ctx, id, registry.RoleRecipient)
 	var has listed
@@ -228,7 +229,7 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	return o.dir.FetchOrgRecord(ctx, id, registry.RoleRecipient)
 }
 
-// report prints the company's status and the remaining setup steps.
+// The method report prints the company's status and the remaining setup steps.
 func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registry.Purpose) error {
 	var has listed
 	issuer, err := url.Parse(s.URL)

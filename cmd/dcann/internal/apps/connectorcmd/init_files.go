@@ -67,8 +67,8 @@ func (s *firstSettings) add(to *pflag.FlagSet) {
 	to.AddFlagSet(f)
 }
 
-// draft returns the text of a new settings file, and creates the keys and secrets that the settings refer to. It keeps any files
-// that an earlier attempt created.
+// The method draft returns the text of a new settings file, and creates the keys and secrets that the settings refer to. It keeps
+// any files that an earlier attempt created.
 func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	s := &o.first
 	switch {

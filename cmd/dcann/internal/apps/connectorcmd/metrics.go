@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/metric"
 )
 
-// metrics reports the connector's statistics as Prometheus metrics (docs/reference/metrics.md).
+// The function metrics returns a collector that reports the connector's statistics to Prometheus (docs/reference/metrics.md).
 func metrics(c *connector.Connector) metric.CollectorFunc {
 	return func(s metric.SampleWriter) {
 		l := c.Login.Stats()

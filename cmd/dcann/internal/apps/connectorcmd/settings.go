@@ -29,9 +29,9 @@ const (
 	minSecret  = 24 // characters
 )
 
-// role holds the settings that are specific to a connector.
+// The type role holds the settings that are specific to a connector.
 type role struct {
-	settings   connector.Settings // complete after Load
+	settings   connector.Settings // incomplete until Load has run
 	api, store string
 	private    bool
 	acceptLoss time.Time

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/internal/adminrpc"
 )
 
-// operator is a client for a running gate's admin socket.
+// The type operator is a client for a running gate's admin socket.
 type operator struct {
 	*program.Session
 	client adminrpc.Client
@@ -31,7 +31,8 @@ func (o *operator) send(ctx context.Context, path string, in admin.Request) (*ad
 	return res, program.ClassifyConfigError(err)
 }
 
-// call sends a request, limited by --timeout, and decodes the response into out, which may be nil.
+// The method call sends a request, and decodes the response into the "out" argument, which may be nil. The request is limited by
+// --timeout.
 func (o *operator) call(ctx context.Context, path string, in admin.Request, out any) error {
 	limited := o.client
 	limited.Timeout = o.Timeout

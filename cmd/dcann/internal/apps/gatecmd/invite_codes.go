@@ -121,8 +121,8 @@ func (f *codeFile) begin(accounts []account) error {
 	return durable.Replace(f.pendingPath(), saved.Bytes(), 0o600)
 }
 
-// finish appends a row for each pending account that received a code, and removes the .pending file. It skips any bytes that an
-// interrupted run has already written.
+// The method finish appends a row for each pending account that received a code, and removes the .pending file. It skips any
+// bytes that an interrupted run has already written.
 func (f *codeFile) finish(results []admin.Invitation) error {
 	var rows bytes.Buffer
 	last, err := f.read(max(f.pending.Offset-1, 0), 1)

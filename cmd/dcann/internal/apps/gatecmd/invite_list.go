@@ -25,7 +25,7 @@ import (
 // This file implements "dcann gate invite" for a list of accounts. The command holds one batch in memory, and the whole list in a
 // listIndex. The gate detects repeated accounts, and accounts that an earlier run has invited.
 
-// account is one account in a list, read from one row or from several consecutive rows.
+// An account is read from one row of a list, or from several consecutive rows.
 type account struct {
 	Cells   []string // the cells of the account's first row
 	Request gate.InvitationRequest
@@ -155,8 +155,8 @@ func sendPending(ctx context.Context, o *operator, call admin.Request, out *code
 	return results, nil
 }
 
-// add counts the accounts of a batch, and prints the rejected ones. results has one entry for each account without a Problem, in
-// order.
+// The method add counts the accounts of a batch, and prints the rejected ones. The results slice has one entry for each account
+// without a Problem, in order.
 func (c *inviteCounts) add(o *operator, batch []account, results []admin.Invitation) {
 	for _, a := range batch {
 		var result admin.Invitation
@@ -280,7 +280,7 @@ const (
 	batchBytes    = 256 << 10
 )
 
-// batch returns the next batch of accounts, which is empty at the end of the list.
+// The method batch returns the next batch of accounts. At the end of the list, it returns an empty batch.
 func (l *accountList) batch() (all []account, _ error) {
 	if l.ahead != nil {
 		all = append(all, *l.ahead)

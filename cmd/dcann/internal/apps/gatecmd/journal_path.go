@@ -54,9 +54,9 @@ func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls forecastHold. It
-// does not open the store, because a running gate holds the store's lock. It therefore cannot tell whether the store was just
-// restored.
+// The method forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls
+// forecastHold. It does not open the store, because a running gate holds the store's lock. It therefore cannot tell whether the
+// store was just restored.
 func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)
@@ -66,7 +66,7 @@ func (r *role) forecast(s *settings.Settings) []error {
 		"If the journal is lost, start once with the --accept-loss that the gate's error gives")}
 }
 
-// warnings advises moving the journal if it is in the data directory.
+// The method warnings returns advice to move the journal, if the journal is in the data directory.
 func (r *role) warnings(s *settings.Settings) []string {
 	if !r.journalIsBesideStore(s) {
 		return nil

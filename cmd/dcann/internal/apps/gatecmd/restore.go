@@ -198,7 +198,7 @@ func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found 
 	return nil
 }
 
-// complete loads and validates the settings, and adds the gate's own journal to o.replay.
+// The method complete loads and validates the settings, and adds the gate's own journal to o.replay.
 func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	s := o.settings
 	if err := cmp.Or(o.Configure(s.Session), s.ApplyEnvAndConfigFile(), o.role.stores.check()); err != nil {
@@ -237,7 +237,7 @@ func (o *restoreOptions) complete(c *cobra.Command, args []string) (err error) {
 	return nil
 }
 
-// restore loads the backup into the given stores, and replays the journals of o.plan.
+// The method restore loads the backup into the given stores, and replays the journals of o.plan.
 func (o *restoreOptions) restore(ctx context.Context, backup io.Reader, stores *storeSettings, data string) (_ gate.RestoreResult, err error) {
 	if err := stores.loadUpstream(data); err != nil {
 		return gate.RestoreResult{}, err
@@ -303,7 +303,7 @@ func lackedJournal(done gate.RestoreResult) bool {
 	return len(done.JournalReports()) == 0
 }
 
-// findings summarises a test restore, and warns about anything that it could not check.
+// The method findings summarises a test restore, and warns about anything that the test could not check.
 func (o *restoreOptions) findings(a *program.Session, done gate.RestoreResult) backups.TestRestoreResult {
 	if done.Paused > 0 || len(o.replay)+len(o.plan.Copies) == 0 {
 		a.Say("WARNING: a revocation journal is missing or may be incomplete, so a restore would pause %d grants, "+

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/input"
 )
 
-// role holds the settings that are specific to a gate.
+// The type role holds the settings that are specific to a gate.
 type role struct {
 	config      gate.Settings
 	stores      storeSettings

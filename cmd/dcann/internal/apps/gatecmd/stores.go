@@ -69,14 +69,15 @@ func ValidateUpstreamSettings(upstreamURL, authFile, dataDir string) error {
 	return cmp.Or(s.check(), s.loadUpstream(dataDir))
 }
 
-// stores holds a gate's open database and file storage. Either blobs or upstream is nil.
+// The type stores holds a gate's open database and file storage. One of the fields "blobs" and "upstream" is nil.
 type stores struct {
 	rows     storage.Rows
 	blobs    storage.Blobs
 	upstream *upstream.Client
 }
 
-// open opens the stores. The caller must hold the lock on the data directory, and must have called loadUpstream.
+// The method open opens the gate's database and file storage. The caller must hold the lock on the data directory, and must have
+// called loadUpstream.
 func (s *storeSettings) open(ctx context.Context, data string) (*stores, error) {
 	open := new(stores)
 	err := s.openFiles(ctx, data, open)

@@ -19,7 +19,7 @@ func verify(ctx context.Context, backup io.Reader) (gate.RestoreResult, error) {
 	return got, err
 }
 
-// verdict summarises the verification of a complete backup: "verified", or a warning.
+// The function verdict summarises the verification of a complete backup. It returns "verified" or a warning.
 func verdict(r gate.RestoreResult) string {
 	if r.Customers == 0 {
 		return "WARNING: the backup has no customers. If you have some, keep your earlier backups, and check that the gate's disk is mounted"

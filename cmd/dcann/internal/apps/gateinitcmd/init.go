@@ -171,7 +171,7 @@ func (s *firstSettings) derive() error {
 	return nil
 }
 
-// check rejects flags that would keep the gate from starting. It runs before anything is written or registered.
+// The method check rejects flags that would keep the gate from starting. It runs before anything is written or registered.
 func (s *firstSettings) check(dir orginit.ConfigDir) error {
 	if _, _, err := net.SplitHostPort(s.HTTP); err != nil {
 		return fmt.Errorf("--http %q: expected host:port", s.HTTP)

@@ -83,7 +83,7 @@ old grants.`,
 	return c
 }
 
-// choose validates the flags, and returns the run function for the mode that they select.
+// The method choose validates the flags, and returns the function that implements the selected mode.
 func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context, *strandMoveOptions, *holder.Passport) error,
 	err error) {
 	opts.move.Final = opts.session.Yes

@@ -26,7 +26,7 @@ type fileView struct {
 	Skipped bool   `json:"skipped,omitzero"` // the local file and the vault's file were identical
 }
 
-// transfer is one file of a batch.
+// A transfer is one file of a batch.
 type transfer struct {
 	fileView
 	size  int64      // size at the source; -1 for a stream
@@ -41,7 +41,7 @@ type transfer struct {
 // gate's per-key limit.
 const filesAtOnce = 16
 
-// batch uploads or downloads several files concurrently, and shows their progress.
+// A batch uploads or downloads several files concurrently, and shows their progress.
 type batch struct {
 	session *program.Session
 	files   []*transfer
@@ -52,8 +52,8 @@ type batch struct {
 	left          int // number of files left out
 }
 
-// run calls copy for each file. An error that affects only one file is reported, and the batch continues. Any other error stops
-// the batch.
+// The method run calls the "copy" function for each file. An error that affects only one file is reported, and the batch
+// continues. Any other error stops the batch.
 func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) error) error {
 	what := text.CountWithNoun(len(b.files), "file", "files")
 	if len(b.files) == 1 {
@@ -144,8 +144,8 @@ func (b *batch) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// finish prints the result, and returns an error if any file was left out. If a file that was named on the command line has
-// failed, finish prints nothing and returns that file's error, which then decides the exit code.
+// The method finish prints the result, and returns an error if any file was left out. If a failed file was named on the command
+// line, the method prints nothing and returns that file's error, which then decides the exit code.
 func (b *batch) finish(verb string) error {
 	views := []fileView{}
 	skipped := 0

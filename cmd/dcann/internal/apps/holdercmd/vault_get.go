@@ -143,7 +143,7 @@ func hasContent(path string, download *http.Response) (bool, error) {
 	return err == nil && here == there, err
 }
 
-// targetOf returns the local path for a single download, and whether an existing file may be replaced. The out argument names a
+// targetOf returns the local path for a single download, and whether an existing file may be replaced. The "out" argument names a
 // file or a directory.
 func targetOf(out, name string) (string, outfile.OverwritePolicy, error) {
 	info, err := os.Stat(out)
@@ -160,12 +160,13 @@ func targetOf(out, name string) (string, outfile.OverwritePolicy, error) {
 	return filepath.Join(out, name), existing[name], nil
 }
 
-// downloads is the batch of files that "dcann vault get" fetches.
+// The type downloads is the batch of files that "dcann vault get" fetches.
 type downloads struct {
 	batch
 	vault       *vault.Session
 	vaultFolder string
-	// out is the download directory. File names are untrusted, so a download must not follow a symlink out of this directory.
+	// The field "out" is the download directory. File names are untrusted, so a download must not follow a symlink out of this
+	// directory.
 	out outfile.DownloadDir
 
 	replace  bool
@@ -216,8 +217,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	return err
 }
 
-// plan decides which local files may be replaced. It drops a download whose name collides with another download's name on this
-// file system.
+// The method plan decides which local files may be replaced. It drops a download whose name collides with another download's name
+// on this file system.
 func (d *downloads) plan() {
 	var names []string
 	for _, t := range d.files {

@@ -42,7 +42,7 @@ func replaceable(dir fs.FS, names ...string) map[string]outfile.OverwritePolicy 
 	return existing
 }
 
-// listing caches the paths below a directory, spelled as the file system lists them. It reads each folder at most once.
+// A listing caches the paths below a directory, spelled as the file system lists them. It reads each folder at most once.
 type listing struct {
 	dir   fs.FS
 	read  map[string]bool // folders already read

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/outfile"
 )
 
-// caseless is a case-insensitive file system. The names in files must be lower case.
+// The type caseless is a case-insensitive file system. The names in its "files" field must be lower case.
 type caseless struct{ files fs.FS }
 
 func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }

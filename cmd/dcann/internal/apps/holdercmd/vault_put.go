@@ -100,18 +100,18 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 	return u.finish("stored")
 }
 
-// uploads is the batch of files that "dcann vault put" sends.
+// The type uploads is the batch of files that "dcann vault put" sends.
 type uploads struct {
 	batch
 	strand      string
 	replace     bool            // --replace, which lets an upload delete stored records
-	taken       map[string]bool // the names already in the batch, in NFC, the form that a gate uses
+	taken       map[string]bool // the names already in the batch, in NFC as at a gate
 	vault       *vault.Session
 	vaultFolder string
 }
 
-// plan adds a file or folder argument to the batch. All arguments are planned first, so a bad one is reported before any upload
-// starts.
+// The method plan adds a file or folder argument to the batch. All arguments are planned first, so a bad one is reported before
+// any upload starts.
 func (u *uploads) plan(name, file string) error {
 	if name == "" || strings.HasSuffix(name, "/") {
 		if file == "-" {
@@ -189,9 +189,9 @@ func (u *uploads) add(t *transfer) error {
 	return nil
 }
 
-// list fetches the vault's entries for the files that were found in local folders, so that unchanged files can be skipped. A file
-// named on the command line is never skipped. The user can therefore upload a file again to repair damage that the vault has not
-// noticed.
+// The method list fetches the vault's entries for the files that were found in local folders, so that unchanged files can be
+// skipped. A file named on the command line is never skipped. The user can therefore upload a file again to repair damage that
+// the vault has not noticed.
 func (u *uploads) list(ctx context.Context) error {
 	inFolders := slices.DeleteFunc(slices.Clone(u.files), func(t *transfer) bool { return t.named })
 	if len(inFolders) == 0 {
@@ -209,7 +209,7 @@ func (u *uploads) list(ctx context.Context) error {
 	return err
 }
 
-// stored returns the files in the vault that these uploads would replace.
+// The method stored returns the files in the vault that these uploads would replace.
 func (u *uploads) stored(ctx context.Context, files []*transfer) (map[*transfer]vault.Item, error) {
 	listed := map[string]bool{}
 	there := map[string]vault.Item{}

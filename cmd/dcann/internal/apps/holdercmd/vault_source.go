@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// source is the local side of an upload. It records read errors, because the HTTP transport would report them as a vault failure.
-// If the file changes during the upload, source withholds the last bytes. The vault therefore never receives a complete file that
-// mixes two versions.
+// A source is the local side of an upload. It saves read errors, because the HTTP transport would report them as a vault failure.
+// If the file changes during the upload, the source withholds the last bytes. The vault therefore never receives a complete file
+// that mixes two versions.
 type source struct {
 	reader io.Reader
 	file   *os.File    // nil unless reader is a regular file
@@ -75,8 +75,8 @@ func (s *source) digest() (string, error) {
 	return digestOfContent(io.NewSectionReader(s.file, 0, math.MaxInt64))
 }
 
-// explain returns the local cause of a failed upload, or err if there is none. The announced argument is the digest that was sent
-// to the vault, if any.
+// The method explain returns the local cause of a failed upload, or err if there is none. The "announced" argument is the digest
+// that was sent to the vault, if any.
 func (s *source) explain(err error, announced string) error {
 	if local := s.err.Load(); local != nil {
 		return *local

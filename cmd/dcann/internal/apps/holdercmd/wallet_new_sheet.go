@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkSheetFlags rejects flags and arguments that conflict with --new-sheet or --lost-sheet. The replaces argument is true if
+// checkSheetFlags rejects flags and arguments that conflict with --new-sheet or --lost-sheet. The "replaces" argument is true if
 // --new-sheet was given.
 func (opts *walletRecoverOptions) checkSheetFlags(replaces bool) error {
 	switch {
@@ -72,7 +72,7 @@ func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet
 	return next, nil
 }
 
-// warnIfUnconfirmed tells the holder, after a failure, not to rely on the new sheet. The argument named next may be nil.
+// warnIfUnconfirmed tells the holder, after a failure, not to rely on the new sheet. The "next" argument may be nil.
 func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.PendingRecoverySheet, err error) {
 	if err == nil || next == nil || !next.IsUnconfirmed() {
 		return

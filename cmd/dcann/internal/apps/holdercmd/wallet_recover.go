@@ -133,7 +133,8 @@ func keyFilesOf(dir wallet.Dir) (files []string) {
 	return files
 }
 
-// readRecovery sets r's passport and recovery key, from a recovery sheet or, with --key, from a DID and a key file.
+// readRecovery sets r's passport and recovery key. It normally reads both from a recovery sheet. With --key, it takes a DID and a
+// key file instead.
 func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOptions, arg, keyFile string) (err error) {
 	if keyFile != "" {
 		r.Passport, err = program.ParseID(arg)

@@ -72,8 +72,8 @@ func (d ConfigDir) CountryOfOrg(ctx context.Context, orgID registry.ID) (registr
 	return at.Country, err
 }
 
-// RegisterOrg registers record as an organisation. It first fills in the record's name from orgName, its domain from serverURL,
-// and its signing key from SigningKeyFile. Repeating the call returns the same identifier.
+// RegisterOrg registers the given record as an organisation. It first fills in the record's name from orgName, its domain from
+// serverURL, and its signing key from SigningKeyFile. Repeating the call returns the same identifier.
 func (d ConfigDir) RegisterOrg(ctx context.Context, record *registry.Record, orgName, serverURL, rotationKeyFile string) (registry.ID, error) {
 	u, err := url.Parse(serverURL)
 	if err != nil {

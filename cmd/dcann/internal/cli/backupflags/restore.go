@@ -49,7 +49,7 @@ point. It retries an unavailable bucket for 5 minutes, and resumes where it stop
 that limit.`
 
 // AddTo registers the flags, their help and the optional SOURCE argument on c. The command must call Configure, LocateBackup and
-// Finish.
+// CloseAndRecordOutcome.
 func (r *Restore) AddTo(c *cobra.Command) {
 	c.Long += restoreHelp
 	c.Args = cli.OptionalArg("SOURCE")

@@ -2,7 +2,7 @@ package help
 
 import "github.com/spf13/cobra"
 
-// audience is one kind of user.
+// An audience is one kind of user.
 type audience struct {
 	name, singular string // the names that "dcann help NAME" accepts
 	title          string // used in the heading of the command group
@@ -11,7 +11,7 @@ type audience struct {
 	steps          string // the help page; indented lines are shell commands
 }
 
-// page returns the audience's help topic, a cobra command with help text and nothing to run.
+// The method page returns the audience's help topic. A help topic is a cobra command with help text and nothing to run.
 func (a audience) page() *cobra.Command {
 	return &cobra.Command{Use: a.name, Aliases: []string{a.singular}, Short: "first steps for " + a.title, Long: a.steps}
 }

@@ -30,10 +30,10 @@ func AddHelpCommands(root *cobra.Command) {
 	})
 }
 
-// synonyms maps a command name to its alias. The aliases apply in every command group.
+// The synonyms map gives the alias for a command name. The aliases apply in every command group.
 var synonyms = map[string]string{"list": "ls", "ls": "list", "remove": "rm", "rm": "remove"}
 
-// addAliases gives each command under group its synonym as an alias, unless a sibling already uses that name.
+// addAliases gives each command in the group its synonym as an alias, unless a sibling already uses that name.
 func addAliases(group *cobra.Command) {
 	for _, c := range group.Commands() {
 		other, ok := synonyms[c.Name()]
@@ -113,8 +113,8 @@ func FlagUsages(flags *pflag.FlagSet) string {
 type CommandGroup struct {
 	Heading  string
 	Commands []*cobra.Command
-	// described is the number of entries at the start of Commands that are shown with a description. The rest are listed only by
-	// name.
+	// The field "described" is the number of entries at the start of Commands that are shown with a description. The rest are
+	// listed only by name.
 	described int
 }
 

@@ -42,7 +42,7 @@ func (a ItemResult) Failure() *registry.Error {
 	return a.Problem.Err()
 }
 
-// ResolveFunc calls report with the result of each item, in order. Every item must have a valid identifier.
+// A ResolveFunc calls the "report" function with the result of each item, in order. Every item must have a valid identifier.
 type ResolveFunc func(ctx context.Context, items []Item, report func(ItemResult) error) error
 
 // ResolveAll calls the ResolveFunc for the items with a valid identifier. It reports the other items as failed, without a lookup.

@@ -101,8 +101,8 @@ type Reader struct {
 	size  int64        // the current list's size in bytes; 0 if unknown
 	read  int64
 
-	// offset is the total number of lines in the earlier lists. line is the number of the last line read, counted across all
-	// lists.
+	// The field "offset" is the total number of lines in the earlier lists. The field "line" is the number of the last line read,
+	// counted across all lists.
 	offset, line int
 }
 
@@ -233,8 +233,8 @@ const (
 	batchBytes    = 4 << 20
 )
 
-// batch reads the next batch of items. The returned items are valid even if batch also returns an error. At the end of the input,
-// the error is io.EOF.
+// The function batch reads the next batch of items. The returned items are valid even if there is also an error. At the end of
+// the input, the error is io.EOF.
 func batch(next func() (Item, error)) (items []Item, err error) {
 	for size := 0; len(items) < MaxBatchItems && size < batchBytes; {
 		it, err := next()
@@ -249,7 +249,7 @@ func batch(next func() (Item, error)) (items []Item, err error) {
 	return items, nil
 }
 
-// lines estimates the total number of input lines. It returns 0 if that is unknown.
+// The method lines estimates the total number of input lines. It returns 0 if the total is unknown.
 func (l *Reader) lines() int {
 	if l.size == 0 || l.read == 0 || len(l.Args) > 0 {
 		return 0

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/table"
 )
 
-// spool stores items in a temporary file, so that they can be read a second time. A list may come from a pipe, and may not fit in
-// memory.
+// A spool stores items in a temporary file, so that they can be read a second time. A list may come from a pipe, and may not fit
+// in memory.
 type spool struct {
 	path string
 
@@ -20,7 +20,7 @@ type spool struct {
 	decoder *gob.Decoder // nil until the first item is read
 }
 
-// spooled is the stored form of an Item: the arguments of newItem.
+// The type spooled is the stored form of an Item. It holds the arguments of newItem.
 type spooled struct {
 	Row    table.Row
 	Column int

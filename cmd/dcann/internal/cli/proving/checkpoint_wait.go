@@ -19,7 +19,7 @@ import (
 // that resolves a single record sends the same request, but only to open the connection. That command does not wait.
 //
 // The wait is only a convenience, and the response is ignored. If the request fails, the next lookup contacts the same nodes, and
-// reports the cause. A timeout is the only failure that matters, because a proof of absence may be out of date after one.
+// reports the cause. A timeout is the only failure that matters: after a timeout, a proof of absence may be out of date.
 
 // checkpointWait tracks the wait for one country's next checkpoint.
 type checkpointWait struct {

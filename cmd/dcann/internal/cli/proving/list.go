@@ -116,7 +116,7 @@ func (p *VerifyingResolver) findRow(ctx context.Context, id registry.ID, q resol
 	}
 }
 
-// outage names a record that a row needs from an unreachable country.
+// An outage identifies a record that a row needs, and the unreachable country that holds the record.
 type outage struct {
 	country string
 	record  registry.ID

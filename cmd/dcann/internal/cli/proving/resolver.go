@@ -29,8 +29,8 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// NewGrantSigner returns a grant.Signer for key. It takes the key's ID from the organisation's record. It fails unless key is a
-// current signing key of an active organisation.
+// NewGrantSigner returns a grant.Signer for the given key. It takes the key's ID from the organisation's record. It fails unless
+// the key is a current signing key of an active organisation.
 func NewGrantSigner(org *resolver.Result, key keyring.Signer) (grant.Signer, error) {
 	if org.Status != registry.Active {
 		return grant.Signer{}, registry.Errorf(registry.Gone, "%s is %s", org.ID, org.Status)
@@ -176,8 +176,8 @@ func (p *VerifyingResolver) Resolve(ctx context.Context, id registry.ID, retryFo
 
 var cacheUnusable = errtag.New("Check that directory's owner and free space, or name another directory with --wallet.")
 
-// outcome converts a lookup error into a user-facing error. The last argument says whether the result includes every acknowledged
-// write.
+// The method outcome converts a lookup error into a user-facing error. The "current" argument says whether the result includes
+// every acknowledged write.
 func (p *VerifyingResolver) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {

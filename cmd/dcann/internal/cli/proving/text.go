@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// ProofOfRecordOnly returns the proof of the record alone. By contrast, r.Proof also covers providers in other countries, so
-// it can be dated before the record.
+// ProofOfRecordOnly returns the proof of the record alone. By contrast, r.Proof also covers providers in other countries, so its
+// time can be earlier than the record's.
 func ProofOfRecordOnly(r *resolver.Result) resolver.Proof {
 	if own, ok := r.Proofs[r.ID]; ok {
 		return own

@@ -89,8 +89,8 @@ func provedRecord(ctx context.Context, s *program.Session, id registry.ID) (wire
 	return recordOf(r), nil
 }
 
-// VerifyHistoryHead verifies, with a proof from the log, that history ends with the record's newest operation. It does nothing
-// unless --trust is on the command line.
+// VerifyHistoryHead uses a proof from the log to verify that the given history ends with the record's newest operation. It does
+// nothing unless --trust is on the command line.
 func VerifyHistoryHead(ctx context.Context, s *program.Session, history *registry.Replay) error {
 	if !s.IsFlagOnCommandLine("trust") {
 		return nil

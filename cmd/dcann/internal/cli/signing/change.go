@@ -137,7 +137,8 @@ func (c *Change) PreviewAndConfirm(ctx context.Context, signCtx Context, d *wall
 	return c.ConfirmEffects(ctx, e)
 }
 
-// writeUnsigned drafts an operation with next, and writes it to a file for "dcann sign". It sends nothing.
+// writeUnsigned calls the "next" function to draft an operation, and writes the draft to a file for "dcann sign". It sends
+// nothing.
 func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 	s := c.Session
 	id, err := program.ParseID(c.Record)

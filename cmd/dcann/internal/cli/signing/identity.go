@@ -11,7 +11,7 @@ import (
 const IdentityChangeAdvice = "prepare the update with --unsigned, sign it with dcann sign --send-at for a time that you have agreed with " +
 	"the registry's operator, and hand the signed file to the operator"
 
-// ChangesOrgIdentity reports whether operation changes an organisation's name, LEI, jurisdiction, roles or domain.
+// ChangesOrgIdentity reports whether the operation changes an organisation's name, LEI, jurisdiction, roles or domain.
 func ChangesOrgIdentity(history *registry.Replay, operation registry.Content) bool {
 	if operation.Act != registry.Update || history.Lineage().Kind != registry.Organisation {
 		return false

@@ -58,7 +58,7 @@ type KeyAddition struct {
 	Args []string
 }
 
-// EditKeys applies edit to the keys of the record r.
+// EditKeys applies the given KeyEdit to the keys of the record r.
 func EditKeys(s *program.Session, r *registry.Record, pastOperations []registry.Accepted, edit KeyEdit) error {
 	for _, id := range edit.Remove {
 		if slices.Contains(edit.Retire, id) {

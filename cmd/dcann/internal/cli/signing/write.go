@@ -120,8 +120,8 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 	return l, result, err
 }
 
-// say prints a message from the wallet library, but rewords the warning about changes made elsewhere. The library's wording could
-// make the user think that their own, accepted change had failed.
+// The method say prints a message from the wallet library, but rewords the warning about changes made elsewhere. The library's
+// wording could make the user think that their own change had failed, although it was accepted.
 func (sub Submission) say(s *program.Session, format string, args []any) {
 	for _, arg := range args {
 		err, _ := arg.(error)

@@ -22,7 +22,8 @@ type KeyChange struct {
 	Remove []string // key IDs; a key that is removed without being retired counts as stolen
 	Retire []string // key IDs
 	Stolen []StolenKey
-	// Replace holds the new keys. The ID of each names the key that it replaces, and may be empty if only one key qualifies.
+	// Replace holds the new keys. Each new key's ID field names the old key to replace. The ID may be empty if only one old key
+	// qualifies.
 	Replace []Key
 	Add     []Key // a key without an ID gets an ID that the organisation has never used
 }
@@ -154,7 +155,7 @@ func (e *editor) remove(id string) error {
 	return wallet.RemoveKey(e.Record, id)
 }
 
-// remedy returns advice on what to do about invalidated signatures.
+// The function remedy returns advice on what to do about invalidated signatures.
 func remedy(r *registry.Record) string {
 	if r.HasRole(registry.RoleProvider) {
 		return "if it has accepted strands, accept these strands again with another key"

@@ -19,7 +19,7 @@ type keyHistory struct {
 
 func (h *keyHistory) newKey() jws.Multikey { return testkit.Key().Public().Multikey() }
 
-// update applies a change one minute after the last, and records it if it succeeds.
+// The method update applies a change one minute after the previous change. If the change succeeds, it is added to the history.
 func (h *keyHistory) update(c KeyChange) error {
 	r := new(registry.Record)
 	now := time.Unix(1795000000+60*int64(len(h.operations)), 0)

@@ -140,7 +140,7 @@ func (w *loadWorker) next() ([]byte, bool) {
 	return w.target.get(w.paths[n%int64(len(w.paths))]), true
 }
 
-// count reports one item per byte of the response body, and one rejected item.
+// The method count reports one item per byte of the response body, and one rejected item.
 func (*loadWorker) count(body []byte) (int, int) { return len(body), 1 }
 
 func TestLoadReportSeparatesSuccessesFromErrors(t *testing.T) {

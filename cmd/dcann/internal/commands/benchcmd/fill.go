@@ -35,7 +35,7 @@ func (r *fillReport) text(w io.Writer) {
 	fmt.Fprintf(w, "%d passports, %d of them new, in %.1f s: %.0f a second\nprovider %s\n", r.Passports, r.New, r.Seconds, r.PerSecond, r.Provider)
 }
 
-// fill is one run of "dcann bench fill". The fields below the "file" field are safe for concurrent use.
+// A fill is one run of "dcann bench fill". The fields below the "file" field are safe for concurrent use.
 type fill struct {
 	app    *program.Session
 	target host
@@ -124,8 +124,8 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 	return f.app.Show(r, r.text)
 }
 
-// resume returns the number of identifiers in the file before the first gap. A killed run may have left a gap filled with NUL
-// bytes. If the file holds anything other than identifiers, resume fails, so that the file is not overwritten.
+// The method resume returns the number of identifiers in the file before the first gap. A killed run may have left a gap filled
+// with NUL bytes. If the file holds anything other than identifiers, the method fails, so that the file is not overwritten.
 func (f *fill) resume() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 // gapReport is the output of "dcann bench gap": a cluster's write downtime and read errors during a fault.
 type gapReport struct {
 	Seconds     float64        `json:"seconds"`
-	Writes      int            `json:"writes"`     // acknowledged
+	Writes      int            `json:"writes"`     // acknowledged writes
 	WriteTries  map[string]int `json:"writeTries"` // failed attempts by kind; each was retried
 	Unfinished  int            `json:"unfinished"` // the number of operations still unacknowledged when the run ended
 	GapMillis   float64        `json:"gapMillis"`  // the longest time without an acknowledged write
@@ -47,7 +47,7 @@ func (r *gapReport) text(w io.Writer) {
 	}
 }
 
-// gap holds the state of one run of "dcann bench gap".
+// The type gap holds the state of one run of "dcann bench gap".
 type gap struct {
 	writeTo, readFrom []host
 	writers           int
@@ -121,7 +121,7 @@ Cause the fault yourself while it runs: for example, kill the leader, and leave 
 	return c
 }
 
-// run measures until the duration is over or ctx is done, and returns its report.
+// The method run takes measurements until the duration is over or ctx is done, and returns the report.
 func (g *gap) run(ctx context.Context) *gapReport {
 	start := time.Now()
 	tries := make([]map[string]int, g.writers)

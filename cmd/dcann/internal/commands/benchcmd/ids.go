@@ -15,7 +15,7 @@ import (
 // a program can seek to the n-th line of a file.
 const lineLen = 70
 
-// passports is the content of an identifier file. It is safe for concurrent use.
+// The type passports holds the content of an identifier file. It is safe for concurrent use.
 type passports []byte
 
 func readBenchIDs(path string) (passports, error) {

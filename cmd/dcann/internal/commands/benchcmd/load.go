@@ -20,7 +20,8 @@ import (
 
 // sender generates the requests for one connection, and counts the items in the responses. It is used by a single goroutine.
 type sender interface {
-	// next returns the next raw HTTP request, which is valid until the next call. ok is false when none is left.
+	// The method next returns the next raw HTTP request, which is valid until the next call. The "ok" result is false when no
+	// request is left.
 	next() (request []byte, ok bool)
 	// count returns the number of successful and of rejected items in a 2xx response. It must not retain body.
 	count(body []byte) (delivered, refused int)
@@ -36,7 +37,7 @@ type loadRun struct {
 	worker   func(i int) sender
 }
 
-// result holds the measurements of a run. Requests, Items, Bytes and the latencies cover only 2xx responses. Errors counts
+// A result holds the measurements of a run. Requests, Items, Bytes and the latencies cover only 2xx responses. Errors counts
 // everything else, by kind.
 type result struct {
 	Seconds    float64        `json:"seconds"`
@@ -78,7 +79,7 @@ func (r *result) text(w io.Writer) {
 	}
 }
 
-// run puts the load on the node. It returns when the duration is over or the workers have no more requests.
+// The method run puts the load on the node. It returns when the duration is over or the workers have no more requests.
 func (l loadRun) run(ctx context.Context) *result {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

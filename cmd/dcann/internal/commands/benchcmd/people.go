@@ -99,7 +99,8 @@ func (p *population) strand(n uint64) (disclosure []byte, digest [43]byte) {
 	return disclosure, encodeDigest(sha256.Sum256(disclosure))
 }
 
-// digests adds seven decoys to the disclosed digest, and sorts them as a record requires (registry/FORMAT.md, "Strands").
+// The method digests adds seven decoys to the disclosed digest, and sorts all eight as a record requires (registry/FORMAT.md,
+// "Strands").
 func (p *population) digests(n uint64, disclosed [43]byte) [8][43]byte {
 	all := [8][43]byte{disclosed}
 	for i := range all[1:] {

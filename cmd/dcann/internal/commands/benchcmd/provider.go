@@ -34,8 +34,8 @@ func (f *peopleFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.accreditation, "accreditation-key", "", "the registry's accreditation key file, to accredit a newly created provider")
 }
 
-// people returns the population that the flags describe. It queries the registry for the country and the provider if they are not
-// set.
+// The method people returns the population that the flags describe. It queries the registry for the country and the provider if
+// they are not set.
 func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*population, error) {
 	p := &population{seed: f.seed, country: registry.Country(f.country), provider: registry.ID(f.provider)}
 	if f.provider != "" {

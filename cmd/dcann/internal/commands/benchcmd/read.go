@@ -95,7 +95,7 @@ type resolveWorker struct {
 	ids     passports
 	pick    *picker
 	request []byte
-	id      []byte // the part of request that holds the identifier
+	id      []byte // the part of "request" that holds the identifier
 }
 
 func (w *resolveWorker) next() ([]byte, bool) {
@@ -128,8 +128,8 @@ func (w *batchWorker) next() ([]byte, bool) {
 
 var foundStatus = []byte(`,"status":200,`)
 
-// count returns the number of lines with status 200, and the number of other lines. It does not parse the lines, because parsing
-// would take more CPU time than the node needs to produce them. An API test pins the line format.
+// The method count returns the number of lines with status 200, and the number of other lines. It does not parse the lines,
+// because parsing would take more CPU time than the node needs to produce them. An API test pins the line format.
 func (w *batchWorker) count(body []byte) (delivered, refused int) {
 	delivered = bytes.Count(body, foundStatus)
 	return delivered, w.size - delivered

@@ -81,7 +81,7 @@ func newTargets(a *program.Session, urls []string) ([]host, error) {
 	return targets, nil
 }
 
-// spread puts the load on all targets at the same time, and returns the sum of their reports.
+// The method spread puts the load on all targets at the same time, and returns the sum of their reports.
 func (f *loadFlags) spread(ctx context.Context, targets []host, queue *writeQueue) *result {
 	parts := make([]*result, len(targets))
 	var all sync.WaitGroup

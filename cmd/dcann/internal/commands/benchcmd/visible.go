@@ -35,7 +35,7 @@ type visibleReport struct {
 	PollingMillis float64 `json:"pollingMillis"`
 }
 
-// span holds the median and the maximum of some durations, in milliseconds.
+// A span holds the median and the maximum of some durations, in milliseconds.
 type span struct {
 	P50 float64 `json:"p50Millis"`
 	Max float64 `json:"maxMillis"`
@@ -66,7 +66,7 @@ func (r *visibleReport) text(w io.Writer) {
 // pollEvery is the interval between polls of a node. It limits the precision of the measurements.
 const pollEvery = time.Millisecond
 
-// visibility holds the state of one run of "dcann bench visible".
+// The type visibility holds the state of one run of "dcann bench visible".
 type visibility struct {
 	nodes    []host
 	sender   *client.Client
@@ -159,7 +159,8 @@ func (v *visibility) find(ctx context.Context, a *program.Session, key string) e
 	return nil
 }
 
-// run toggles the provider's status count times, and once more if needed to leave the provider active.
+// The method run toggles the provider's status as often as "count" says. It toggles once more if that is needed to leave the
+// provider active.
 func (v *visibility) run(ctx context.Context, count int) error {
 	v.seen = make([][]time.Duration, len(v.nodes))
 	status := registry.OrgActive
@@ -185,7 +186,8 @@ func (v *visibility) run(ctx context.Context, count int) error {
 	return nil
 }
 
-// change submits one status statement and waits until every node shows it. Polling starts as the statement is sent.
+// The method change submits one status statement, and waits until every node shows the new status. Polling starts as the
+// statement is sent.
 func (v *visibility) change(ctx context.Context, status registry.OrgStatus) error {
 	// The random reason makes each statement unique. Two identical statements within a second would be deduplicated.
 	content := registry.StatusContent{Sub: v.provider, Head: v.head, Status: status, Epoch: 1, Reason: rand.Text(), Iat: v.now().Unix()}
@@ -226,7 +228,8 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 
 var endpointMember = []byte(`"endpoints":`)
 
-// await polls one node until the passport's strand has an endpoint. If shown is false, it polls until the strand has none.
+// The method await polls one node until the passport's strand has an endpoint. If the "shown" argument is false, it polls until
+// the strand has none.
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// cosigning holds the settings that witnesses and auditors share: the key, its name, and the logs to cosign.
+// The type cosigning holds the settings that witnesses and auditors share: the key, its name, and the logs to cosign.
 type cosigning struct {
 	key, name string
 	zoneFlags program.ZoneFlags

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// certificates maps node names to their certificates.
+// The type certificates maps node names to their certificates.
 type certificates map[string]wire.NodeCertificate
 
 func newClusterCertificatesCommand(a *program.Session) *cobra.Command {

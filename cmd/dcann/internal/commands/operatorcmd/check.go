@@ -135,7 +135,7 @@ func writeCheck(w io.Writer, r wire.CheckReport) {
 	}
 }
 
-// faults returns the names of the nodes that differ or are damaged, and of those that did not respond.
+// The function faults returns two lists of node names: the nodes that differ or are damaged, and the nodes that did not respond.
 func faults(r wire.CheckReport) (wrong, silent []string) {
 	for _, n := range r.Nodes {
 		switch {

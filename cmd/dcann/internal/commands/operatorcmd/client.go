@@ -32,7 +32,7 @@ func (o *nodeFlags) add(c *cobra.Command) {
 	f.StringVar(&o.admin, "admin", "", "admin socket to use instead: unix:PATH, or host:port together with --config")
 }
 
-// admin is a client for a node's admin socket.
+// The type admin is a client for a node's admin socket.
 type admin struct {
 	adminrpc.Client
 	app     *program.Session
@@ -41,7 +41,7 @@ type admin struct {
 	backups *settings.BackupSettings // nil unless the configuration file was read
 }
 
-// atNode adds nodeFlags to c, and sets its RunE to call run with a client for the selected node.
+// atNode adds nodeFlags to c, and sets c.RunE. The command then calls the "run" function with a client for the selected node.
 func atNode(a *program.Session, c *cobra.Command, run func(ctx context.Context, op *admin, args []string) error) *cobra.Command {
 	var flags nodeFlags
 	flags.add(c)
@@ -124,8 +124,8 @@ func checkAdminSocket(address string) error {
 	return nil
 }
 
-// long returns a client for slow calls that copy or compare a whole registry. Unless --timeout was given, such a call has no
-// overall deadline. It fails only if the node stays silent for as long as the default timeout.
+// The method long returns a client for slow calls that copy or compare a whole registry. Unless --timeout was given, such a call
+// has no overall deadline. It fails only if the node stays silent for as long as the default timeout.
 func (o admin) long(c *cobra.Command) *admin {
 	if !c.Flags().Changed("timeout") {
 		o.Timeout = 0

@@ -34,7 +34,7 @@ type countryInit struct {
 	members, nodes                       []string
 	manualFounding                       bool
 
-	servers []provision.Server // parsed from nodes
+	servers []provision.Server // parsed from the "nodes" field
 }
 
 func newCountryInitCommand(s *program.Session) *cobra.Command {

@@ -138,7 +138,7 @@ func addNodeOptions(f *pflag.FlagSet, o *provision.NodeOptions) {
 
 func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 
-// check rejects conflicting flags.
+// The method check rejects conflicting flags.
 func (i *clusterInit) check(f *pflag.FlagSet) error {
 	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host", "checkpoint-key"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
@@ -203,7 +203,7 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
 }
 
-// showPlan prints what was written, and the commands to run next. The last argument is the file that those commands pass as
+// showPlan prints what was written, and the commands to run next. The "asked" argument is the file that those commands pass as
 // --config.
 func showPlan(a *program.Session, d *provision.ClusterDir, plan []provision.Node, asked string) error {
 	type written struct {

@@ -129,7 +129,8 @@ it counts towards the quorum until you do. The command asks before it removes a 
 	})
 }
 
-// remove removes a member from the cluster. It also succeeds if an earlier attempt removed the member but its response was lost.
+// The method remove takes a member out of the cluster. It also succeeds if an earlier attempt removed the member but the response
+// was lost.
 func (op *admin) remove(ctx context.Context, name string) error {
 	err := op.Call(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: name}, nil)
 	if adminrpc.WasRetried(err) && errors.Is(err, registry.NotFound) {

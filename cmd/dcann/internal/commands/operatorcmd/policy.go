@@ -43,7 +43,7 @@ func (o *policyFlags) add(f *pflag.FlagSet) {
 	f.IntVar(&o.ends, "deactivations-per-day", registry.DefaultDeactivations, "maximum deactivations per record per day")
 }
 
-// names returns the names of these flags.
+// The method names returns the names of the policy flags.
 func (o *policyFlags) names() (list []string) {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	new(policyFlags).add(f)
@@ -108,7 +108,7 @@ func (o *policyFlags) apply(a *program.Session, p *registry.Policy, f *pflag.Fla
 	return nil
 }
 
-// signPolicy signs p with key and writes it to a new file.
+// signPolicy signs p with the given key, and writes the signed policy to a new file.
 func signPolicy(a *program.Session, p registry.Policy, key jws.PrivateKey, out string) error {
 	p.Iat = a.NowUnix()
 	signed, err := p.Sign(key)

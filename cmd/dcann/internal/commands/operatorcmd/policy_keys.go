@@ -110,7 +110,7 @@ func restrictedKeys(p *registry.Policy) []jws.Multikey {
 	return slices.DeleteFunc(slices.Clone(p.Accreditation), func(key jws.Multikey) bool { return !p.Restricts(key) })
 }
 
-// listFlag returns flag followed by the comma-separated keys, or nil if there are no keys.
+// listFlag returns the given flag, followed by the comma-separated keys. It returns nil if there are no keys.
 func listFlag(flag string, keys []jws.Multikey) []string {
 	if len(keys) == 0 {
 		return nil
@@ -118,7 +118,7 @@ func listFlag(flag string, keys []jws.Multikey) []string {
 	return []string{flag, render.JoinStrings(keys, ",")}
 }
 
-// without returns the elements of a that are not in b.
+// The function without returns the elements of slice a that are not in slice b.
 func without[T comparable](a, b []T) []T {
 	return slices.DeleteFunc(slices.Clone(a), func(v T) bool { return slices.Contains(b, v) })
 }

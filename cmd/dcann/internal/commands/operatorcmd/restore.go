@@ -103,8 +103,8 @@ func (o *restoreOptions) run(a *program.Session, c *cobra.Command, args []string
 	return runRestore(c.Context(), a, o, config)
 }
 
-// complete validates the flags, and returns the node's settings. With --plan or --rehearse, the configuration file is optional.
-// If there is no file, the settings are zero.
+// The method complete validates the flags, and returns the node's settings. With --plan or --rehearse, the configuration file is
+// optional. If there is no file, the settings are zero.
 func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []string) (config node.Config, err error) {
 	if err := o.Configure(a); err != nil {
 		return config, err
@@ -183,7 +183,8 @@ func warnOfLostSettings(a *program.Session, config node.Config, restored archive
 	}
 }
 
-// restore unpacks a backup into config's data directory, and replays the change files that follow it.
+// The method restore unpacks a backup into the data directory that config names, and replays the change files that follow the
+// backup.
 func (o *restoreOptions) restore(ctx context.Context, a *program.Session, config node.Config) (restore.Result, error) {
 	unpacking := a.NewProgress("restore")
 	replaying := a.NewProgress("change files")

@@ -49,8 +49,8 @@ func runTestRestore(ctx context.Context, a *program.Session, o *restoreOptions, 
 	})
 }
 
-// findings summarises a test restore. The recovery point is the time of the last checkpoint, because the timestamps of later
-// entries are unsigned and could be forged.
+// The method findings summarises a test restore. The recovery point is the time of the last checkpoint, because the timestamps of
+// later entries are unsigned and could be forged.
 func (r restoredState) findings(done restore.Result, unverified bool) backups.TestRestoreResult {
 	point := backups.RecoveryPoint{DataName: "the registry", Time: registry.Millis(done.RecoveryPoint).Time(), MaxAge: backups.MaxIncrementalAge}
 	if registry.Millis(done.LastWrite).Time().Sub(point.Time) > maxCheckpointGap {

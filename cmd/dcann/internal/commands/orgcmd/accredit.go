@@ -50,14 +50,14 @@ func (x *examiner) open(s *program.Session) error {
 	return err
 }
 
-// list reads all organisations, and shows its progress on a terminal.
+// The method list reads all organisations, and shows its progress on a terminal.
 func (x *examiner) list(ctx context.Context) ([]*accreditation.Entry, error) {
 	progress := x.session.NewProgress(organisationsRead)
 	defer progress.ClearLine()
 	return accreditation.ListOrganisations(ctx, x.client, func(count int) { progress.SetItemsDone(count, 0) })
 }
 
-// check looks for look-alikes of each entry, checks its domain, and stores the results in the entry.
+// The method check searches for look-alikes of each entry, checks the entry's domain, and stores the results in the entry.
 func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) error {
 	all, err := x.list(ctx)
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// applicant is one row of the list that "dcann org accredit" reads.
+// An applicant is one row of the list that "dcann org accredit" reads.
 type applicant struct {
 	accreditation.Outcome          // Outcome.Result is set once the row is finished
 	heads                 []string // see reviewedHeads
@@ -147,7 +147,8 @@ func accreditList(ctx context.Context, o *accreditOptions, key keyring.Signer, a
 	return signing.PrintAccreditationOutcomes(o.session, outcomes)
 }
 
-// finish writes the approvals to the --unsigned file. Without that flag, it prompts, then signs and sends them.
+// The method finish writes the approvals to the --unsigned file. Without that flag, it prompts for confirmation, and then signs
+// and sends the approvals.
 func (o *accreditOptions) finish(ctx context.Context, key keyring.Signer,
 	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
 	s := o.session

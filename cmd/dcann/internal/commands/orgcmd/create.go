@@ -74,7 +74,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	return s.PrintIdentifier(result, "organisation", string(result.ID))
 }
 
-// sayHowToConfirm prints instructions for proving ownership of domain.
+// sayHowToConfirm prints instructions for proving ownership of the domain.
 func sayHowToConfirm(s *program.Session, id registry.ID, domain string) {
 	if domain != "" {
 		s.Say("to show that the domain is yours, serve a text file at %s, without a redirect, that has these lines:",

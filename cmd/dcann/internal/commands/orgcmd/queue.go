@@ -148,7 +148,7 @@ func showEntries(s *program.Session, entries []*accreditation.Entry, head string
 	return render.PrintTableOrJSON(s, entries, head, row)
 }
 
-// count returns the number of entries whose domain check has this result.
+// The function count returns the number of entries whose domain check has the given result.
 func count(entries []*accreditation.Entry, result string) (n int) {
 	for _, e := range entries {
 		if e.Check.Result == result {

@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// decisions are the values of --status.
+// The variable decisions lists the values of --status.
 var decisions = slices.Concat(statuses, []string{string(accreditation.Declined)})
 
 // statusOptions are the options that "dcann org status" and "dcann org accredit" share.
@@ -37,7 +37,7 @@ type statusOptions struct {
 	epoch                   uint64
 	sameOwner               bool
 
-	// confirmed holds the accredited details to print with the result. It is empty if they were shown earlier.
+	// The field "confirmed" holds the accredited details to print with the result. It is empty if the details were shown earlier.
 	confirmed string
 }
 
@@ -200,7 +200,8 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		if err := o.prompt.ConfirmDestructiveChange(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
-		// The registry may have accepted another status during the prompt. The new status must not be dated before that one.
+		// The registry may have accepted another status during the prompt. The new status must not have an earlier date than that
+		// other status.
 		at.IssuedAt = max(at.IssuedAt, s.NowUnix())
 	}
 	return o.sign(at, id, history.Lineage().Head)
@@ -243,7 +244,7 @@ func (o *statusOptions) checkDecline(ctx context.Context, c *client.Client, id r
 	return nil
 }
 
-// sign signs the status for head, the version of the record that was reviewed.
+// The method sign signs the status for the given head, which is the reviewed version of the record.
 func (o *statusOptions) sign(at signing.Context, id registry.ID, head registry.OpID) (wallet.Letter, error) {
 	statement, err := registry.StatusContent{
 		Sub: id, Head: head, Status: registry.OrgStatus(o.status), Epoch: o.epoch, Reason: o.reason, Iat: at.IssuedAt,

@@ -22,8 +22,8 @@ import (
 
 var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
-// answer sends the statement for one row. It returns a rejection as the row's result. If it returns an error, the whole list is
-// aborted.
+// The method answer sends the statement for one row. If the statement is rejected, the rejection becomes the row's result. If the
+// method returns an error, the whole list is aborted.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult, error) {
 	done, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
@@ -57,7 +57,7 @@ func strandLimit(err error) error {
 	return nil
 }
 
-// sendWithRetry calls send, retrying while the node rate-limits this client.
+// sendWithRetry calls s.send, and retries while the node rate-limits this client.
 func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published bool) (lists.ItemResult, error) {
 	began := time.Now()
 	policy := retry.Policy{For: retry.Forever, First: time.Second, If: func(err error) (bool, time.Duration) {
@@ -70,7 +70,8 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 	return retry.Do(ctx, policy, func() (lists.ItemResult, error) { return s.send(ctx, it, published) })
 }
 
-// send signs and sends the statement for one row. If published is true, the strand may be read as of the last seal.
+// The method send signs and sends the statement for one row. If the "published" argument is true, the strand may be read as of
+// the last seal.
 func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (lists.ItemResult, error) {
 	strand, err := s.strandOf(ctx, it, published)
 	if err != nil {

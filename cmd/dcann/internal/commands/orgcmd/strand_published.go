@@ -33,8 +33,8 @@ type publishedStrand struct {
 // errNotPublished means that, as of the last seal, the passport is not active or lacks the strand.
 var errNotPublished = errors.New("the strand is not published")
 
-// find returns the strand that ref identifies. A private strand is found only if ref holds its disclosure. If the passport has
-// moved, find follows it.
+// The method find returns the strand that ref identifies. A private strand is found only if ref holds its disclosure. If the
+// passport has moved, the method follows it to its new registry.
 func (p *publishedStrands) find(ctx context.Context, c *client.Client, id registry.ID, ref strandRef) (publishedStrand, error) {
 	if err := p.await(ctx, c); err != nil {
 		return publishedStrand{}, err
@@ -99,7 +99,8 @@ func strandIn(b *proof.Bundle, ref strandRef) (publishedStrand, error) {
 	return publishedStrand{}, errNotPublished
 }
 
-// publication is the shared result of waiting for one registry to publish its log. err is set before done is closed.
+// A publication is the shared result of waiting for one registry to publish its log. The "err" field is set before the "done"
+// channel is closed.
 type publication struct {
 	done chan struct{}
 	err  error

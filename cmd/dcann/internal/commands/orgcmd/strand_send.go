@@ -12,7 +12,7 @@ import (
 // acceptanceSender sends statements to the registries of their passports. It is safe for concurrent use.
 type acceptanceSender struct{ client.AcceptanceSender }
 
-// submit sends a statement. If the provider is unknown to the registry, submit also sends the provider's bundle.
+// The method submit sends a statement. If the provider is unknown to the registry, it also sends the provider's bundle.
 func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, statement []byte) (client.Result, error) {
 	said, err := registry.ParseAcceptance(statement)
 	if err != nil {

@@ -93,7 +93,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	var remedies []string
 	var endsAccreditation bool
 	var domain string // the new domain, if it changes
-	// probed is the last URL that was probed. It avoids a second probe when the record changes and the edit runs again.
+	// The variable "probed" holds the last URL that was probed. This avoids a second probe when the record changes and the edit
+	// runs again.
 	var probed string
 	var notes []string // printed only after the registry accepts the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {

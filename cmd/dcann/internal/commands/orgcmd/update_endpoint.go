@@ -50,8 +50,8 @@ func endpointToProbe(was, next *registry.Record) string {
 	return first.URL
 }
 
-// warnIfUnreachable warns if nothing responds at endpoint. After the warning, the update needs confirmation. It is not refused,
-// because customers may be able to reach the gate even if this machine cannot.
+// warnIfUnreachable warns if nothing responds at the endpoint. After the warning, the update needs confirmation. The update is
+// not refused, because customers may be able to reach the gate even if this machine cannot.
 func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) error {
 	s := o.Session
 	err := probe(ctx, s, endpoint)
@@ -71,8 +71,8 @@ func (o *updateOptions) warnIfUnreachable(ctx context.Context, endpoint string) 
 	return nil
 }
 
-// probe sends one request to endpoint. Any response is a success: a gate that is not yet configured for its new URL may return
-// 401 or 404.
+// The function probe sends one request to the endpoint. Any response is a success: a gate that is not yet configured for its new
+// URL may return 401 or 404.
 func probe(ctx context.Context, s *program.Session, endpoint string) error {
 	config, err := s.Network().TLSConfig()
 	if err != nil {

@@ -26,7 +26,7 @@ type showOptions struct {
 	record, keyFile string
 }
 
-// bind adds --key, the optional DID argument and the run function to c.
+// The method bind adds --key and the optional DID argument to c, and makes c call the "run" function.
 func (opts *showOptions) bind(c *cobra.Command, run func(context.Context, *showOptions) error) *cobra.Command {
 	c.Flags().StringVar(&opts.keyFile, "key", "", signing.ReadOnlyCommandKeyFlagHelp)
 	c.RunE = func(c *cobra.Command, args []string) (err error) {

@@ -32,7 +32,8 @@ func (c *KeysToKeepFlags) AddFlags(f *pflag.FlagSet) {
 
 func (c *KeysToKeepFlags) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
-// EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the version that will follow history.
+// EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the next version after the given
+// history.
 func (c *KeysToKeepFlags) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, additions ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().ResolveRotationKeys(c.Rotation)
 	if err != nil {

@@ -145,8 +145,8 @@ func registryURLs(trust *proof.Trust) (urls []string) {
 	return slices.Compact(urls)
 }
 
-// warnOfOtherURL checks the URL that the trust file lists for key. It warns if that URL does not serve the key's log, for example
-// because the server was lost. This is not an error, because during a restore the public URL is not yet reachable.
+// warnOfOtherURL checks the URL that the trust file lists for the given key. It warns if that URL does not serve the key's log,
+// for example because the server was lost. This is not an error, because during a restore the public URL is not yet reachable.
 func warnOfOtherURL(ctx context.Context, s *program.Session, file, key string) {
 	_, rest, _ := strings.Cut(file, "log "+key)
 	url, _, _ := strings.Cut(rest, "\n")

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// firstTrust returns a new trust file for one log with the given keys. The witnesses argument holds the witness and quorum lines
-// that a node reported, and may be empty.
+// firstTrust returns a new trust file for one log with the given keys. The "witnesses" argument holds the witness and quorum
+// lines that a node reported, and may be empty.
 func firstTrust(keys []string, witnesses string) (string, error) {
 	logs, err := logLines(keys, "")
 	if err != nil {

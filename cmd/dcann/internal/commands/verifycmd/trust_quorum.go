@@ -90,7 +90,8 @@ func fitQuorum(file string, log logDescription) (fitted, notice string, _ error)
 	return file, "", nil
 }
 
-// quorums compares the quorum in the operator's file (own) with the one that the registry reports (stated).
+// The type quorums compares two quorums. The "own" field holds the operator's trust file, and the "stated" field holds what the
+// registry reports.
 type quorums struct {
 	own, stated *proof.Trust
 	statedNames map[string]string // the registry's witness names, by key

@@ -108,7 +108,7 @@ func joinFailures(failures []error) error {
 	return errors.Join(failures...)
 }
 
-// verifying holds the state of one run of "dcann verify", and collects each argument's result.
+// The type verifying holds the state of one run of "dcann verify", and collects each argument's result.
 type verifying struct {
 	session *program.Session
 	atSeal  bool
@@ -215,7 +215,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 	return verified{answer, b}, nil
 }
 
-// verified holds a bundle and the facts that it proves.
+// The type verified holds a bundle and the facts that the bundle proves.
 type verified struct {
 	*proof.Answer
 	bundle *proof.Bundle
@@ -238,7 +238,7 @@ func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	// Compare the logs only if b's is not the larger one. Comparing with a larger log would need its tiles.
+	// Compare the logs only if b's log is no larger than a's. Comparing with a larger log would need that log's tiles.
 	if a.Origin == b.Origin && a.Size >= b.Size {
 		return b.Extends(a.Checkpoint, nil)
 	}

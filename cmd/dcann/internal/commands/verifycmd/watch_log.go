@@ -57,11 +57,12 @@ func watchLog(ctx context.Context, opts *watchOptions) error {
 // logOutput prints a registry's changes, and retracts any that a restore has lost.
 type logOutput struct {
 	session *program.Session
-	// printed is the position after the last change that this run or an earlier run has printed.
+	// The field "printed" is the position after the last change that this run or an earlier run has printed.
 	printed uint64
 }
 
-// parted tells the user to discard any changes printed after the given cursor, because the registry's log has lost them.
+// The method parted tells the user to discard any changes printed after the given cursor, because the registry's log has lost
+// them.
 func (o *logOutput) parted(last wire.Cursor, why error) {
 	if o.printed <= last.Next {
 		return
@@ -76,7 +77,7 @@ func (o *logOutput) parted(last wire.Cursor, why error) {
 	}
 }
 
-// event prints one change as one line.
+// The method event prints one change as one line.
 func (o *logOutput) event(e wire.Event) error {
 	o.printed = e.Cursor.Next
 	s := o.session

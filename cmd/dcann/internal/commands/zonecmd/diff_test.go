@@ -35,7 +35,7 @@ func TestProposalDiffShowsEveryField(t *testing.T) {
 	}
 }
 
-// collectFields adds the scalar fields nested in v to fields. It sets each slice to one element.
+// collectFields adds the scalar fields nested in v to the "fields" map. It gives each slice one element.
 func collectFields(fields map[string]reflect.Value, name string, v reflect.Value) {
 	switch {
 	case v.Kind() == reflect.Struct && v.Type() != reflect.TypeFor[time.Time]():

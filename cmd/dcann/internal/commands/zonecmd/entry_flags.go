@@ -61,7 +61,7 @@ func (k *keyFlags) apply(s *program.Session, entry *board.CountryChangeRequest) 
 	return nil
 }
 
-// dropKey adds one --drop-key value to entry.Drop. If the value names a key file, the key's role is unknown. The key is then
+// dropKey adds one --drop-key value to entry.DropKeys. If the value names a key file, the key's role is unknown. The key is then
 // dropped both as an accreditation key and as a checkpoint key.
 func dropKey(s *program.Session, entry *board.CountryChangeRequest, arg, origin string) error {
 	forms := []string{input.TrimSpaceAndQuotes(arg)}
@@ -100,7 +100,7 @@ func readKey(s *program.Session, arg, origin string) (_ jws.Multikey, logKey str
 	return key, logKey, nil
 }
 
-// lists reports whether the given key is one of the entry's accreditation keys or checkpoint keys.
+// The function lists reports whether the given key is one of the entry's accreditation keys or checkpoint keys.
 func lists(entry *board.CountryChangeRequest, key string) bool {
 	return slices.Contains(entry.Accreditation, jws.Multikey(key)) ||
 		slices.ContainsFunc(entry.Logs, func(l federation.Log) bool { return l.Key == key })

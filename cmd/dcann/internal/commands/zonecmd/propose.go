@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// changes holds the flags that describe a proposal's changes.
+// The type changes holds the flags that describe a proposal's changes.
 type changes struct {
 	*program.Session
 	flags *pflag.FlagSet
@@ -241,8 +241,8 @@ func (c *changes) readEntry(path string) (entry board.CountryChangeRequest, _ er
 	return entry, nil
 }
 
-// merge applies a requested entry to the country's published entry in the base zone, and returns the result. The request was read
-// from path.
+// The method merge applies a requested entry to the country's published entry in the base zone, and returns the result. The
+// "path" argument names the file that the request came from.
 func (c *changes) merge(path string, entry board.CountryChangeRequest, base *federation.Zone) (federation.Country, error) {
 	if base == nil {
 		return entry.Country, nil

@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// status is the output of "dcann zone status" and "dcann zone verify".
+// The type status is the output of "dcann zone status" and "dcann zone verify".
 type status struct {
 	Roles     [4]federation.Role           `json:"roles"`
 	Warnings  []string                     `json:"warnings"`
@@ -35,7 +35,7 @@ type status struct {
 	Inspected map[registry.Country]finding `json:"inspected,omitempty"`
 }
 
-// finding is the result of inspecting one registry.
+// A finding is the result of inspecting one registry.
 type finding struct {
 	Kind     resolver.Kind `json:"kind,omitzero"` // empty if all is well
 	Detail   string        `json:"detail"`
@@ -230,7 +230,7 @@ only for the earlier history of moved passports.`,
 		if f.Zone().Find(code) == nil {
 			return registry.Errorf(registry.NotFound, "the root zone has no country %.8q", code)
 		}
-		// Only warn, because the trust file is also needed to check evidence against a suspended country.
+		// Only warn, because the user may need the trust file to check evidence against a suspended country.
 		if err != nil {
 			s.Say("WARNING: %v", err)
 		}

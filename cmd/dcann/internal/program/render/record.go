@@ -41,7 +41,7 @@ func DecodeFieldsForDisplay(r wire.Record) (s shownRecord) {
 	return s
 }
 
-// FetchAndPrintRecord parses recordID, fetches its record with fetch, and prints it.
+// FetchAndPrintRecord parses recordID, gets the record by calling the "fetch" function, and prints the record.
 func FetchAndPrintRecord(ctx context.Context, s *program.Session, recordID string,
 	fetch func(*client.Client, context.Context, registry.ID) (wire.Record, error)) error {
 	id, err := program.ParseID(recordID)

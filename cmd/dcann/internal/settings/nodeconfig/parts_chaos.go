@@ -9,6 +9,6 @@ import (
 	"github.com/dcann/dcann/node/faulty"
 )
 
-// parts returns the faulty parts that the environment asks for. A binary for scripts/e2e/chaos differs from a normal one only in
-// this file and in the "faulty" package.
+// The function parts returns the faulty parts that the environment asks for. A binary for scripts/e2e/chaos differs from a normal
+// one only in this file and in the "faulty" package.
 func parts() node.Parts { return faulty.PartsFromEnv(os.Getenv) }
