@@ -57,8 +57,8 @@ func isLocalhost(host string) bool {
 	return ok && valid && n != 80 && n != 443
 }
 
-// checkEndpointURL accepts a URL only in its normal form. All URL parsers then agree on its host, and an appended strand path
-// cannot lead outside the URL. A separate check in checkForm restricts http://localhost to test countries.
+// checkEndpointURL accepts a URL only in its normal form. In that form, all URL parsers agree on the host, and an appended strand
+// path cannot lead outside the URL. A separate check in checkForm restricts http://localhost to test countries.
 func checkEndpointURL(s string) error {
 	if len(s) > MaxURL {
 		return invalid("the URL is longer than %d bytes", MaxURL)

@@ -35,7 +35,7 @@ type testKey struct {
 	p256   *ecdsa.PrivateKey
 }
 
-// key returns the test key with this name: a P-256 key if the name begins with "p256", and an Ed25519 key otherwise.
+// The helper key returns the test key with this name: a P-256 key if the name begins with "p256", and an Ed25519 key otherwise.
 func key(tb testing.TB, name string) testKey {
 	tb.Helper()
 	var k testKey
@@ -102,7 +102,7 @@ func check(tb testing.TB, err error) {
 	}
 }
 
-// must unwraps a result: must(f())(t) returns the value of f, and fails t if f returned an error.
+// The helper "must" unwraps a result: must(f())(t) returns the value of f, and fails t if f returned an error.
 func must[T any](v T, err error) func(testing.TB) T {
 	return func(tb testing.TB) T {
 		tb.Helper()
@@ -124,8 +124,7 @@ func wantKind(tb testing.TB, err error, kind Kind) {
 	}
 }
 
-// policy returns the policy of a test registry for country c. Its accreditation key is the test key
-// "registry".
+// The helper policy returns the policy of a test registry for country c. Its accreditation key is the test key "registry".
 func policy(tb testing.TB, c Country) *Policy {
 	p := DefaultPolicy(c)
 	p.Accreditation = []jws.Multikey{key(tb, "registry").multikey()}
@@ -154,7 +153,7 @@ func disclosureText(tb testing.TB, plain []byte) Disclosure {
 // unknownProvider is a well-formed identifier of an organisation that nobody registered.
 func unknownProvider() ID { return NewID("de", OpIDOf(sha256.Sum256([]byte("an unknown provider")))) }
 
-// strand returns a strand (a pointer to data in a vault) of purchases at the path s/<id>.
+// The helper strand returns a strand (a pointer to data in a vault). Its class is purchases, and its path is s/<id>.
 func strand(id string, v Visibility) Strand {
 	return Strand{ID: id, Provider: unknownProvider(), Path: "s/" + id, Visibility: v, Class: []string{purchases}}
 }
@@ -179,7 +178,7 @@ func passport(tb testing.TB, rotation string, ds ...Disclosure) *Record {
 	return r
 }
 
-// keys returns the Multikeys of the test keys in names, which are separated by spaces.
+// The helper keys returns the Multikeys of the named test keys. The names are separated by spaces.
 func keys(tb testing.TB, names string) (ks []jws.Multikey) {
 	for name := range strings.FieldsSeq(names) {
 		ks = append(ks, key(tb, name).multikey())

@@ -16,8 +16,8 @@ import (
 
 var update = flag.Bool("update", false, "write testdata/histories anew")
 
-// history is a file in testdata/histories. Each file tests one rule with complete signed objects. If the file's name begins with
-// "valid", every step is accepted.
+// A history is a file in testdata/histories. Each file tests one rule with complete signed objects. If the file's name begins
+// with "valid", every step is accepted.
 type history struct {
 	Rule           string       `json:"rule"`
 	Policy         string       `json:"policy"`         // the signed policy, in force from the beginning
@@ -26,7 +26,7 @@ type history struct {
 	End            []finalState `json:"end,omitempty"` // the state of each record after the last step
 }
 
-// step is one submitted operation, status statement or acceptance, and its expected result.
+// A step is one submitted operation, status statement or acceptance, with its expected result.
 type step struct {
 	Time       Millis `json:"time"` // registry time, ms since 1970
 	Operation  string `json:"operation,omitempty"`

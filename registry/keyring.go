@@ -35,7 +35,8 @@ type KeySpan struct {
 // InUse reports whether the key is listed and not retired.
 func (s KeySpan) InUse() bool { return s.Until == 0 && !s.Stolen }
 
-// keyEnd records whether and when a key was retired or stolen, according to the latest operation and regardless of key ID.
+// A keyEnd says whether and when a key was retired or stolen, according to the latest operation. It applies to the key under any
+// key ID.
 type keyEnd struct {
 	retired *int64
 	until   Millis
@@ -90,7 +91,8 @@ func KeyringOf(orgHistory []Accepted) (ring Keyring) {
 	return ring
 }
 
-// after returns the key's state after operation o, which lists the key as k. A deactivation retires the keys in use.
+// The method after returns the state of a key once operation o is applied. The argument k is the key as o lists it. A
+// deactivation retires the keys in use.
 func (e keyEnd) after(k Key, o Accepted) keyEnd {
 	switch {
 	case k.Retired == nil && o.Operation.Record == nil:
@@ -128,8 +130,8 @@ func (ring Keyring) At(signedAt time.Time) Keyring {
 	})
 }
 
-// validBetween reports whether a signature made at some time between earliest and latest is valid. If s.Until falls within that
-// range, the signature is valid for a retired key, and invalid for a stolen key.
+// validBetween reports whether a signature is valid, if it was made at an unknown time between earliest and latest. If s.Until
+// falls within that range, the signature is valid for a retired key, and invalid for a stolen key.
 func (s KeySpan) validBetween(latest, earliest Millis) bool {
 	if s.Stolen {
 		return latest < s.Until

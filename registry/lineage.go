@@ -31,8 +31,8 @@ type Lineage struct {
 	Created Millis
 	Updated Millis // registry time of the head
 
-	// RecordSeq is the seq of the operation that contains the current record. That operation is normally the head. If the head is
-	// a deactivation, it is the operation before the head. An erased record has no current record.
+	// RecordSeq is the seq of the operation that contains the current record. That is normally the head. If the head is a
+	// deactivation, the operation before the head contains the record. An erased record has no current record.
 	RecordSeq uint64
 
 	// Stack holds the operations that have not been undone, oldest first, without the create operation. Applying an operation
@@ -59,8 +59,8 @@ type EffectiveOperation struct {
 	Base   uint64
 	Strong bool // the base record's strongest rotation key signed the operation, so it cannot be undone
 
-	// First is the strongest rotation key of the base record, or empty if Strong is set. No key outranks that key. Once it has
-	// signed a later operation on the stack, this operation can therefore no longer be undone.
+	// First is the strongest rotation key of the base record, or empty if Strong is set. Once that key has signed a later
+	// operation on the stack, this operation can no longer be undone, because no key outranks First.
 	First jws.Multikey
 }
 
@@ -346,9 +346,9 @@ func (l *Lineage) OldestUndoable(now Millis, recoveryWindow time.Duration) (olde
 	return oldest, ok
 }
 
-// outranked yields the operations on the stack that some key could undo, newest first. It ignores the recovery window. Undoing an
-// operation also undoes all later ones. An operation therefore cannot be undone if it, or any later operation, was signed with
-// the strongest key of its base record.
+// The method outranked yields the operations on the stack that some key could undo, newest first. It ignores the recovery window.
+// Undoing an operation also undoes all later ones. An operation therefore cannot be undone if the strongest key of its base
+// record has signed it, or has signed any later operation.
 func (l *Lineage) outranked() iter.Seq[*EffectiveOperation] {
 	return func(yield func(*EffectiveOperation) bool) {
 		var signers []jws.Multikey // the signers of this and all later operations

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// model is a simple reference implementation of the rules in registry/DESIGN.md. It keeps every operation of every record, and
-// recomputes everything else from them on each call. It works on parsed operations, not on their bytes.
+// The type model is a simple reference implementation of the rules in registry/DESIGN.md. It keeps every operation of every
+// record, and recomputes everything else from them on each call. It works on parsed operations, not on their bytes.
 type model struct {
 	country Country
 	records map[ID]*modelRecord
@@ -111,7 +111,7 @@ func rotation(op *modelOp) []string {
 	return names
 }
 
-// rank returns the signer's index among the rotation keys in op's record, or noRank.
+// The function rank returns the signer's index among the rotation keys in op's record, or noRank.
 func rank(op *modelOp, signer string) int {
 	if i := slices.Index(rotation(op), signer); i >= 0 {
 		return i
@@ -137,7 +137,7 @@ func (r *modelRecord) stackIndex(undo OpID) int {
 	return max(0, slices.IndexFunc(r.stack, func(o *modelOp) bool { return o.name == undo }))
 }
 
-// entitled reports whether op's signer is authorised to sign op at time now.
+// The method entitled reports whether op's signer is authorised to sign op at time now.
 func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 	switch op.Act {
 	case Recover:
@@ -150,7 +150,7 @@ func (r *modelRecord) entitled(op *modelOp, now Millis) bool {
 	return rank(r.inForce(), op.signer) < noRank
 }
 
-// outranks reports whether signer may undo r.stack[at] and all later operations.
+// The method outranks reports whether signer may undo r.stack[at] and all later operations.
 func (r *modelRecord) outranks(signer string, at int) bool {
 	base := r.stack[at].base
 	mine := rank(base, signer)
@@ -162,7 +162,7 @@ func (r *modelRecord) outranks(signer string, at int) bool {
 	return mine < noRank
 }
 
-// consistent checks op's record against the previous record and the retained disclosures.
+// The method consistent checks op's record against the previous record and the retained disclosures.
 func (r *modelRecord) consistent(op *modelOp, now Millis) bool {
 	if op.Record == nil {
 		return true
@@ -297,7 +297,7 @@ func (r *modelRecord) dropUnreferenced(now Millis) {
 	}
 }
 
-// refers reports whether d is in the current record, or in a record that a recovery could restore.
+// The method refers reports whether d is in the current record, or in a record that a recovery could restore.
 func (r *modelRecord) refers(d Digest, now Millis) bool {
 	if slices.Contains(r.inForce().Record.Strands, d) {
 		return true
@@ -311,7 +311,7 @@ func (r *modelRecord) refers(d Digest, now Millis) bool {
 	return false
 }
 
-// undoable reports whether any rotation key could still undo r.stack[at].
+// The method undoable reports whether any rotation key could still undo r.stack[at].
 func (r *modelRecord) undoable(at int, now Millis) bool {
 	return now-r.stack[at].time <= modelWindow &&
 		slices.ContainsFunc(rotation(r.stack[at].base), func(k string) bool { return r.outranks(k, at) })

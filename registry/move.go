@@ -10,8 +10,8 @@ import (
 )
 
 // A passport moves to another country in three steps. Its holder signs a transfer, which a stronger key can undo. When the
-// recovery window is over, the source registry closes the passport. The holder then submits an Arrival, with proof of the
-// closing, to the destination registry. Between the last two steps, the passport cannot be changed.
+// recovery window is over, the source registry closes the passport. The holder then submits an Arrival to the destination
+// registry, with proof that the passport was closed. Between the last two steps, the passport cannot be changed.
 
 // Limits on moving a passport to another country.
 const (
@@ -120,7 +120,7 @@ type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
 	From Country `json:"from"` // the source country
-	Seal Digest  `json:"seal"` // the map root in the seal that proves that the source has closed the passport
+	Seal Digest  `json:"seal"` // map root of the seal under which the passport is proved to be closed
 	Iat  int64   `json:"iat"`
 }
 
@@ -180,10 +180,11 @@ func (a *Arrival) CheckSigner(rotationKeys []jws.Multikey) error {
 }
 
 // Arrive returns the lineage after a closed passport has arrived. env needs Now, Clock, InForce, and the destination's Policy.
-// The caller must compare a.Seal with the proof of the closing.
+// The caller must compare a.Seal with the seal in the proof that the source has closed the passport.
 //
-// The error's kind is Conflict if the passport is not closed, Misdirected if it is moving to another country, and Unavailable
-// while the destination's time is before the closing. Otherwise it is Invalid, Forbidden or BadSignature.
+// The error's kind is Conflict if the passport is not closed, and Misdirected if it is moving to another country. It is
+// Unavailable while the destination's time is earlier than the time at which the source closed the passport. Any other error is
+// Invalid, Forbidden or BadSignature.
 func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	switch {
 	case l == nil || l.ID != a.Sub:

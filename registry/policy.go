@@ -105,8 +105,8 @@ func ParseSignedPolicy(policyJWT []byte) (*SignedPolicy, error) {
 	return p, nil
 }
 
-// Check checks that p may replace the current policy, and that p's signature is valid. currentPolicy is nil for the
-// first policy. The error's kind is:
+// Check verifies that p may replace the current policy, and that p's signature is valid. currentPolicy is nil for the first
+// policy. The error's kind is:
 //   - Conflict if p is not the next version;
 //   - Forbidden if the signer is not an accreditation key of the current policy, the country would change, or the recovery window
 //     would be shorter;
@@ -214,7 +214,8 @@ func (p *Policy) check() error {
 }
 
 // MaxUndoable is the largest allowed product of a policy's daily quota and its recovery window in days. It limits how many
-// operations of a record can be undoable at once. The limit is needed because the record's database row lists them all.
+// operations of a record can be undoable at once. The limit is needed because the record's database row lists all those
+// operations.
 const MaxUndoable = 3000
 
 // MaxPerDay is the highest daily quota that a policy may set. The limit is needed because a record's database row stores the time

@@ -30,7 +30,7 @@ func TestInvalidPolicyUpdateIsRejected(t *testing.T) {
 		p       *Policy
 		current *Policy
 		signer  string
-		kind    Kind // "" when accepted
+		kind    Kind // "" if the policy is accepted
 	}{
 		"the first signs itself":              {p: first, signer: "registry"},
 		"the first by a key it does not name": {p: first, signer: "a", kind: Forbidden},

@@ -20,8 +20,8 @@ type Counted struct {
 	Undone bool // an undone deactivation, which counts only towards the deactivation quota
 }
 
-// count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. A recovery is exempt, because the number of
-// recoveries in a row is already limited: undoing a recovery takes a stronger key than the one that signed it. An erasure is
+// The method count enforces the quotas in registry/DESIGN.md, and adds op to l.Recent. A recovery is exempt, because the number
+// of recoveries in a row is already limited: undoing a recovery takes a stronger key than the one that signed it. An erasure is
 // exempt, because nothing can follow it.
 func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) error {
 	const hour, day = time.Hour, 24 * time.Hour
@@ -56,8 +56,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// refund refunds the quota used by the operations at or after the time "since". All these operations have been undone, by the
-// current recovery or an earlier one. l is the lineage after the current recovery.
+// The method refund gives back the quota used by the operations at or after the time "since". All these operations have been
+// undone, by the current recovery or an earlier one. l is the lineage after the current recovery.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {
@@ -86,8 +86,8 @@ func (l *Lineage) refund(since Millis, env Env) {
 	l.Recent = append(kept, Counted{Time: env.Now, Act: Recover})
 }
 
-// wait returns the time until the number of operations in the last period falls below limit. The result is 0 if the number is
-// already below limit. Only operations for which the "counts" function returns true are counted.
+// The method wait returns how long it takes until fewer than "limit" operations lie within the last period. The result is 0 if
+// that is already the case. It considers only operations for which the "counts" callback returns true.
 func (l *Lineage) wait(now Millis, period time.Duration, limit int, counts func(Counted) bool) time.Duration {
 	seen := 0
 	for _, c := range slices.Backward(l.Recent) {

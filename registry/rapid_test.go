@@ -75,7 +75,7 @@ func newRandomHistory(tb testing.TB) *randomHistory {
 	return p
 }
 
-// mostly returns the usual value seven times out of eight, and otherwise one of the other values.
+// The helper "mostly" returns the usual value seven times out of eight, and otherwise one of the other values.
 func mostly[T any](t *rapid.T, label string, usual T, others ...T) T {
 	if seldom(t, label+" unusual") {
 		return rapid.SampledFrom(others).Draw(t, label)
@@ -83,8 +83,8 @@ func mostly[T any](t *rapid.T, label string, usual T, others ...T) T {
 	return usual
 }
 
-// seldom returns true one time out of eight. It draws three bits instead of an integer, because rapid's integers are biased
-// towards small values.
+// The helper "seldom" returns true one time out of eight. It draws three bits instead of an integer, because rapid's integers are
+// biased towards small values.
 func seldom(t *rapid.T, label string) bool {
 	for range 3 {
 		if !rapid.Bool().Draw(t, label) {
@@ -195,7 +195,7 @@ func (p *randomHistory) keyFor(k jws.Multikey) testKey {
 	panic("no such key: " + k)
 }
 
-// operation draws an operation, signs it and submits it. It rarely creates more than two records.
+// The method operation draws an operation, signs it and submits it. It rarely creates more than two records.
 func (p *randomHistory) operation(t *rapid.T, act Act) {
 	if len(p.ids) == 0 && !seldom(t, "too early") {
 		act = Create
@@ -259,7 +259,7 @@ func (p *randomHistory) sign(k testKey, c Content, forged bool, ds []Disclosure)
 	return AppendOperation(nil, msg, ds)
 }
 
-// submit submits an operation to the real rules and to the model, and compares the results.
+// The method submit sends an operation to the real rules and to the model, and compares the results.
 func (p *randomHistory) submit(t *rapid.T, raw []byte, mo *modelOp) {
 	op, err := ParseOperation(raw)
 	if err != nil {

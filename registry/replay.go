@@ -146,8 +146,8 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	// For a past history, CountUndone selects the oldest quota rule, because the history may arrive at a registry of any cluster
-	// version.
+	// When a past history is replayed, CountUndone selects the oldest quota rule. The reason is that the history may arrive at a
+	// registry of any cluster version.
 	v, err = r.lineage.Check(op, Env{
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,

@@ -27,7 +27,7 @@ func (r *Replay) remember(o Outcome) Outcome {
 	return o
 }
 
-// named returns the seq and the record of the operation with this OpID, even if it was undone.
+// The method named returns the seq and the record of the operation with this OpID, even if that operation was undone.
 func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	i := slices.IndexFunc(r.operations, func(a Accepted) bool { return a.Operation.Name == name })
 	if i < 0 {

@@ -22,13 +22,13 @@ import (
 // name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
 // scene_test.go.
 
-// scenario pairs the description of a rule with the function that tests it.
+// A scenario pairs the description of a rule with the function that tests it.
 type scenario struct {
 	rule string
 	run  func(*scene)
 }
 
-// scenarios returns all scenarios by the name of their file in testdata/histories.
+// The function scenarios returns all scenarios, keyed by the name of their file in testdata/histories.
 func scenarios() map[string]scenario {
 	all := make(map[string]scenario)
 	for _, m := range []map[string]scenario{

@@ -11,7 +11,7 @@ import (
 // name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
 // scene_test.go.
 
-// shop returns the record of a company with these uses.
+// The helper shop returns the record of a company with these uses.
 func shop(s *scene, uses ...Purpose) *Record {
 	r := organisation(s, "a b", "Shop")
 	r.Roles = []Role{RoleRecipient}

@@ -14,7 +14,7 @@ import (
 // name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
 // scene_test.go.
 
-// sorted iterates over m in key order, so that a scenario is deterministic.
+// The helper sorted iterates over m in key order, so that a scenario is deterministic.
 func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		for _, k := range slices.Sorted(maps.Keys(m)) {

@@ -14,7 +14,7 @@ import (
 // name test keys: "a" is the key that signs, and "a b" lists a record's rotation keys, strongest first. The helpers are in
 // scene_test.go.
 
-// window is the recovery window, 72 hours: how long a stronger key can undo an operation.
+// The constant window is the recovery window, 72 hours: how long a stronger key can undo an operation.
 const window = DefaultRecoveryWindow
 
 // wantRefused takes the expected error kind, a substring of its message, the signing key and the operation. Each accepted

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// scene runs a scenario against an in-memory registry, and records every step, so that the history can be written to testdata.
+// A scene runs a scenario against an in-memory registry. It records every step, so that the history can be written to testdata.
 // The next operation applies to the record s.id, at the registry time s.now.
 type scene struct {
 	*testing.T
@@ -35,7 +35,7 @@ func (s *scene) setCountry(c Country) {
 	s.file.Policy = must(p.Sign(key(s, "registry")))(s).Compact()
 }
 
-// draft returns the content of the next operation of the scene's record, at the scene's time.
+// The method draft returns the content of the next operation of the scene's record, at the scene's time.
 func (s *scene) draft(act Act, r *Record) Content {
 	content := Content{Act: act, Country: s.reg.policy.Country, Iat: s.now.Unix(), Record: r}
 	if l := s.reg.Lineage(s.id); l != nil && act != Create {
@@ -87,8 +87,8 @@ func (s *scene) submitText(raw []byte, known bool, kind Kind, wantText string) *
 	return op
 }
 
-// recordStep compares a step's result with the expected one, and records the step. If the step succeeded, it advances the clock
-// by a second.
+// recordStep compares a step's result with the expected one, and records the step. If the step succeeded, recordStep advances the
+// clock by a second.
 func (s *scene) recordStep(st step, o Outcome, err error) {
 	s.Helper()
 	s.lastRefusal = nil
@@ -136,7 +136,7 @@ func (s *scene) wantTextRefused(kind Kind, wantText string, raw []byte) {
 
 func (s *scene) wait(d time.Duration) { s.now = s.now.Add(d) }
 
-// head returns the head of the scene's record.
+// The method head returns the head of the scene's record.
 func (s *scene) head() OpID { return s.reg.Lineage(s.id).Head }
 
 // mustSetStatus submits a status statement, signed by the registry, that must be accepted.

@@ -20,14 +20,15 @@ const MaxReason = 500
 type StatusContent struct {
 	V      int       `json:"v"`
 	Sub    ID        `json:"sub"`
-	Head   OpID      `json:"head"` // the organisation's operation that the registry's operator reviewed
+	Head   OpID      `json:"head"` // the organisation's version (an operation) that the operator reviewed
 	Status OrgStatus `json:"status"`
 	Epoch  uint64    `json:"epoch"` // starts at 1, and rises when the legal identity changes
 	Reason string    `json:"reason,omitempty"`
 	Iat    int64     `json:"iat"`
 }
 
-// AcceptanceContent is the payload of a provider's statement that it accepts or no longer accepts a strand.
+// AcceptanceContent is the payload of an acceptance or withdrawal. In such a statement, a provider says that it accepts a strand,
+// or no longer does.
 type AcceptanceContent struct {
 	V        int    `json:"v"`
 	Iss      ID     `json:"iss"`
@@ -258,9 +259,9 @@ func (a *Acceptance) Verify(providerRecord *Record) error {
 	return a.verify(a.Iss, providerRecord, a.KeyID)
 }
 
-// Stands reports whether an acceptance that was logged at the given time is still valid under the provider's current record. The
-// record must still list the acceptance's key. If that key is retired, the acceptance must predate the retirement. Errors come
-// from Verify.
+// Stands reports whether an acceptance is still valid under the provider's current record. loggedAt is the time at which the
+// acceptance was logged. The record must still list the acceptance's key. If that key is retired, the acceptance must predate the
+// retirement. Errors come from Verify.
 //
 // This is the rule below cluster version 7. Later versions use [Keyring.Counts], which also covers keys that are no longer
 // listed.

@@ -74,7 +74,7 @@ func replaceFile(t *testing.T, path string, data []byte) {
 	}
 }
 
-// open opens a mesh on the in-memory network.
+// The helper open returns a new Mesh on the in-memory network.
 func open(t *testing.T, c Config) *Mesh {
 	t.Helper()
 	listen := func(context.Context, string, string) (net.Listener, error) { return memnet.Listen(), nil }

@@ -80,7 +80,7 @@ func TestClosedMeshLeavesNoGoroutines(t *testing.T) {
 	})
 }
 
-// Dialling fails after the Raft layer or the mesh was closed, because the new connection would leak.
+// Dialling fails after the Raft layer or the mesh was closed. If the dial succeeded, nothing would close the new connection.
 func TestDialFailsAfterClose(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

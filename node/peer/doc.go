@@ -19,9 +19,9 @@
 // The number of unauthenticated connections is limited, and older ones are closed to make room for newer ones (pending.go).
 // A member's new connection can thus displace an outsider's idle one, so idle connections cannot lock the member out.
 //
-// When the certificate files change, connections made after Mesh.ReloadCertificates use the new files. Reload also closes every connection
-// whose peer presented a certificate that is no longer valid (reverify.go). An open connection is not closed when Admit stops
-// accepting the connection's peer.
+// Mesh.ReloadCertificates reads changed certificate files, and later connections use the new files. It also closes every
+// connection whose peer presented a certificate that is no longer valid (reverify.go). An open connection is not closed when
+// Admit stops accepting the connection's peer.
 //
 // Start reading at Mesh (mesh.go); accept.go and dial.go are the two ends of a connection. CertificateAuthority (issue.go) issues
 // the certificates.

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// identity is a node's certificate and the certificate authorities that it trusts. It is immutable; Reload replaces it.
+// An identity holds a node's certificate and the certificate authorities that the node trusts. It is immutable, so
+// ReloadCertificates replaces it as a whole.
 type identity struct {
 	pair tls.Certificate
 	ca   *x509.CertPool
@@ -89,7 +90,8 @@ func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, no
 	return chains, nil
 }
 
-// verify checks the chain's first certificate against the CAs in the pool. The other certificates serve as intermediates.
+// The function verify checks the chain's first certificate against the CAs in the pool. The other certificates serve as
+// intermediates.
 func verify(chain []*x509.Certificate, pool *x509.CertPool, usage x509.ExtKeyUsage, now time.Time) ([][]*x509.Certificate, error) {
 	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {
@@ -129,14 +131,15 @@ func (m *Mesh) loadFirstIdentity() error {
 	return pemfile.RetryLoadDuringRenewal(load, m.config.Cert, m.config.Key, m.config.CA)
 }
 
-// ReloadCertificates reads the certificate, key and CA files. If any has changed, ReloadCertificates returns true, and new connections use the new files.
+// ReloadCertificates reads the certificate, key and CA files. If any has changed, it returns true, and new connections use the
+// new files.
 //
-// If Open would reject the new files, ReloadCertificates returns an error and keeps using the old ones. It repeats the error only after the
-// files have changed again. While a file cannot be read, each call returns an error. If rejected files become valid later, for
-// example because a validity period begins, ReloadCertificates accepts them then.
+// If Open would reject the new files, ReloadCertificates returns an error and keeps using the old ones. It repeats the error only
+// after the files have changed again. While a file cannot be read, each call returns an error. If rejected files become valid
+// later, for example because a validity period begins, ReloadCertificates accepts them then.
 //
-// Reload also closes a connection if the peer's certificate has expired, or if that certificate's CA was removed. Reload should
-// therefore be called every few seconds. Safe for concurrent use.
+// ReloadCertificates also closes a connection if the peer's certificate has expired, or if that certificate's CA was removed.
+// Call it every few seconds, so that such connections are closed promptly. Safe for concurrent use.
 func (m *Mesh) ReloadCertificates() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()
@@ -146,7 +149,7 @@ func (m *Mesh) ReloadCertificates() (changed bool, err error) {
 	return changed, err
 }
 
-// reload is ReloadCertificates without closing connections. The caller holds m.reloading.
+// The method reload works like ReloadCertificates, but closes no connections. The caller holds m.reloading.
 func (m *Mesh) reload() (changed bool, err error) {
 	filesChanged, err := m.seen.Changed(m.config.Cert, m.config.Key, m.config.CA)
 	if err != nil {

@@ -229,13 +229,13 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 	})
 }
 
-// Reload rejects a certificate that is not valid yet, and accepts it later without another change to the files.
+// ReloadCertificates rejects a certificate that is not valid yet, and accepts it later without another change to the files.
 func TestReloadAcceptsCertificateOnceItIsValid(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)
 		m := open(t, ca.issue(t, "n1"))
-		// The times in a certificate are whole seconds. So this one becomes valid in 2 to 3 s.
+		// The times in a certificate are rounded down to whole seconds, so this certificate becomes valid in 2 to 3 s.
 		ca.issueAt(t, "n1", ca.authority, time.Now().Add(backdate+3*time.Second), "n1")
 		_, err := m.ReloadCertificates()
 		expectErrorWith(t, err, "valid only from")

@@ -43,7 +43,7 @@ func (m *Mesh) openLayer(k kind) *layer {
 	return l
 }
 
-// end closes l.done, unless it is already closed. The caller holds mesh.mu.
+// The method end closes l.done, unless that channel is already closed. The caller holds mesh.mu.
 func (l *layer) end() {
 	if !l.ended {
 		l.ended = true

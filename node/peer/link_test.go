@@ -165,7 +165,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 	return s
 }
 
-// caller returns an HTTP client with which m calls the other meshes by name.
+// The helper caller returns an HTTP client with which m calls the other meshes by name.
 func caller(m *Mesh, others ...*Mesh) *http.Client {
 	return &http.Client{Transport: m.RoundTripper(func(name string) (string, bool) {
 		for _, other := range others {

@@ -88,8 +88,8 @@ type link struct {
 	owner  *layer // the Raft layer whose Close also closes this link, or nil
 	member string // the authenticated member's name; empty for a dialled link
 
-	// groups points to the shared size counters of an unauthenticated link's three nested eviction groups (see pendingConns),
-	// from the widest group to the narrowest.
+	// An unauthenticated link belongs to three nested eviction groups (see pendingConns). This field points to their shared size
+	// counters, from the widest group to the narrowest.
 	groups [3]*int
 
 	peerCert peerCert // set after the TLS handshake
@@ -119,7 +119,7 @@ func Open(c Config) (*Mesh, error) {
 	return openOn(network{listen.Listen, dialer.DialContext}, c)
 }
 
-// network opens the TCP listener and connections. Tests replace it.
+// A network holds the functions that open the TCP listener and dial connections. Tests replace them.
 type network struct {
 	listen func(ctx context.Context, network, address string) (net.Listener, error)
 	dial   func(ctx context.Context, network, address string) (net.Conn, error)

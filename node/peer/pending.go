@@ -125,8 +125,8 @@ func (m *Mesh) noteMember(l *link, name string) {
 	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IPOf(l.RemoteAddr())
 }
 
-// UnauthenticatedConns returns the number of unauthenticated connections, and how many were evicted so far to make room for
-// others.
+// UnauthenticatedConns returns the number of unauthenticated connections. It also returns how many such connections the mesh has
+// evicted so far to make room for new ones.
 func (m *Mesh) UnauthenticatedConns() (waiting int, evicted uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

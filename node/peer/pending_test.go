@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// flood keeps the given number of idle connections to addr open until the test ends. It uses the given source addresses
-// round-robin. When a connection is closed, flood opens another.
+// The helper flood keeps count idle connections to addr open until the test ends. It uses the given source addresses round-robin,
+// and replaces each connection that is closed.
 func flood(t *testing.T, addr string, count int, from ...string) {
 	t.Helper()
 	ctx, end := context.WithCancel(context.Background())
@@ -80,7 +80,7 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 	}
 }
 
-// remote is a fake connection with a given remote address.
+// The type remote is a fake connection with a given remote address.
 type remote struct {
 	net.Conn
 	addr net.Addr
@@ -94,8 +94,8 @@ func (r remote) RemoteAddr() net.Addr { return r.addr }
 func TestOldestConnectionOfLargestGroupIsEvicted(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		// add and remaining are lists of addresses. A "!" marks a connection that has started its handshake. 10.0.0.1 is a
-		// member's address.
+		// The fields add and remaining are lists of addresses. A "!" marks a connection that has started its handshake. 10.0.0.1
+		// is a member's address.
 		name, add, remaining string
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},

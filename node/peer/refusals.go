@@ -70,7 +70,8 @@ func (m *Mesh) refuseOutsider(name string, k kind) error {
 	return err
 }
 
-// removalMemory is how long a non-member is treated as recently removed, after its last connection as a member has closed.
+// removalMemory is how long a former member counts as recently removed. The time starts when the last connection that it opened
+// as a member closes.
 const removalMemory = 2 * time.Minute
 
 // wasLinked reports whether a connection that the named node opened as a member is still open, or has closed within

@@ -187,7 +187,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 	}
 }
 
-// handshake attempts the TLS handshake and, if it succeeds, sends the given bytes.
+// The helper handshake attempts the TLS handshake. If that succeeds, it sends the given bytes.
 func handshake(addr string, config *tls.Config, first string) (net.Conn, error) {
 	raw, err := memnet.Dial(context.Background(), "tcp", addr)
 	if err != nil {
@@ -386,7 +386,7 @@ func TestOldestUnauthenticatedConnectionIsClosedAtLimit(t *testing.T) {
 	})
 }
 
-// A connection is closed if no server accepts it.
+// A connection is closed if no server calls Accept for it.
 func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// sent encodes and decodes err, as an RPC does.
+// The helper sent returns err after encoding and decoding it, as an RPC does.
 func sent(t *testing.T, err error) error {
 	t.Helper()
 	reply, err := EncodeReply(EmptyMessage{}, err)

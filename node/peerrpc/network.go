@@ -61,7 +61,7 @@ type Links interface {
 	// transport before the Links.
 	Transport() (raft.Transport, error)
 
-	// Call calls method on the named node. After an error the other node may still have executed the call, unless the
+	// Call invokes the method on the named node. After an error, the other node may still have executed the call, unless the
 	// error wraps ErrRequestNotSent.
 	Call(ctx context.Context, name, method string, request []byte) (reply []byte, err error)
 
@@ -84,7 +84,7 @@ type RaftConnFilter interface {
 	GuardRaft(accepts func(from string) bool)
 }
 
-// ErrRequestNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
+// ErrRequestNotSent means that the request never reached the other node, so a retry is safe. Links.Call returns it wrapped.
 var ErrRequestNotSent = errors.New("not sent")
 
 // AddressProber is implemented by Links that can call a node at an explicit address, instead of its known address.

@@ -16,7 +16,8 @@ import (
 // ProposalFile is the name of the file in a country's directory that holds the root zone's first proposal.
 const ProposalFile = "proposal.json"
 
-// These key files exist only in a country's directory, in addition to the cluster's and the servers' keys.
+// A country's directory has these key files in addition to the cluster's keys and the servers' keys. An ordinary cluster
+// directory does not have them.
 const (
 	providerKey = "provider-key.pem"
 	backupKey   = "backup-key.txt"

@@ -161,7 +161,7 @@ func (s Server) keyUsers() []string {
 
 func keyOf(service string) string { return settingsDir + service + "-key.pem" }
 
-// settings renders the serverSettings template for this server, and returns the files.
+// The method settings renders the serverSettings template for this server, and returns the files.
 func (s Server) settings() ([]txtar.File, error) {
 	var text bytes.Buffer
 	err := template.Must(template.New("").Parse(serverSettings)).Execute(&text, s)

@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// extras holds the optional settings that "dcann cluster init" writes in addition to the ones that every node has.
+// The type extras holds the optional settings that "dcann cluster init" writes in addition to the settings that every node has.
 type extras struct {
 	settings map[string]string // keyed by name; values may contain nodePlaceholder
 	files    map[string][]byte // contents of files to copy, keyed by setting name
@@ -62,7 +62,7 @@ func (d *ClusterDir) apply(o NodeOptions) (err error) {
 		locations := slices.Clone(o.Zone)
 		for i, location := range locations {
 			if !strings.Contains(location, "://") {
-				locations[i], _ = filepath.Abs(location) // ignore the error, because the same call has already succeeded for --dir
+				locations[i], _ = filepath.Abs(location) // cannot fail: filepath.Abs has already succeeded for --dir
 			}
 		}
 		x.settings["zone"] = strings.Join(locations, ",")
@@ -174,8 +174,8 @@ func sameCertificate(a, b node.Config) bool {
 	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
 }
 
-// take inherits a file path setting from member m. If the file is in the member's directory, the new node gets a copy of the
-// file. Any other path is kept as it is, and is expected to exist on each node's machine.
+// The method take copies one of member m's settings, whose value is a file path. If the file is in the member's directory, the
+// new node gets a copy of the file. Any other path is kept as it is, and is expected to exist on each node's machine.
 func (x *extras) take(m member, name, path string) {
 	if path == "" {
 		return
@@ -187,7 +187,7 @@ func (x *extras) take(m member, name, path string) {
 	}
 }
 
-// forNode returns a node's optional settings, and the files in its directory that they refer to.
+// forNode returns a node's optional settings. It also returns the files that those settings refer to, for the node's directory.
 func (x extras) forNode(n Node, signs bool) (settings map[string]string, files map[string][]byte, err error) {
 	settings = map[string]string{}
 	files = map[string][]byte{}

@@ -27,7 +27,7 @@ type ClusterOptions struct {
 
 	CheckpointKey string // names a key in the keyring (if empty, a key is generated)
 	LogHost       string
-	LogHostChosen bool // LogHost was set explicitly, as it must be except in a test country
+	LogHostChosen bool // LogHost was set explicitly; a real country requires that
 }
 
 // NewClusterDir generates the keys and settings of a new registry. It writes nothing.
@@ -95,8 +95,8 @@ func (d *ClusterDir) addProductionDefaults(signedElsewhere bool) (err error) {
 	return err
 }
 
-// The method "found" creates the keys and the first policy of a new cluster directory. The policy is read from policyFile if that
-// is set. Otherwise the change callback edits the default policy, and a new accreditation key signs the result.
+// The method "found" creates the keys and the first policy of a new cluster directory. If policyFile is set, the policy is read
+// from that file. If not, the "change" callback edits the default policy, and a new accreditation key signs the result.
 func (d *ClusterDir) found(country, policyFile, checkpointKey string, change func(*registry.Policy) error) (err error) {
 	if policyFile != "" {
 		err = d.readPolicy(policyFile)

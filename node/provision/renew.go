@@ -57,7 +57,7 @@ func (d *ClusterDir) RenewCertificates(nodeNames []string, validity time.Duratio
 	return d.renewal(renewed, until, nodeCertFile, nodeKeyFile), nil
 }
 
-// renewal returns a RenewalResult that lists the named files for each of the given nodes.
+// The method renewal returns a RenewalResult that lists the named files for each of the given nodes.
 func (d *ClusterDir) renewal(nodes []member, expires time.Time, names ...string) RenewalResult {
 	files := map[string][]string{}
 	for _, m := range nodes {
@@ -122,7 +122,7 @@ func (d *ClusterDir) DropOldCertificateAuthorities() (RenewalResult, error) {
 	return d.renewal(d.members, d.authority.ExpiresAt(), nodeCAFile), nil
 }
 
-// trust writes the given certificates as the trusted CA bundle of the cluster directory and of every node.
+// The method trust writes the given certificates as the trusted CA bundle of the cluster directory and of every node.
 func (d *ClusterDir) trust(certs []byte) error {
 	if err := replaceFile(filepath.Join(d.Dir, authorityCertFile), certs, 0o644); err != nil {
 		return err

@@ -26,7 +26,8 @@ func KubernetesSecretFiles(deps Dependencies, clusterDir string) (map[string][]b
 	return s.data, nil
 }
 
-// secret holds each file's contents and source path, keyed by its file name in a pod.
+// A secret holds the files of a Kubernetes Secret. It keeps each file's contents and source path under the name that the file has
+// in a pod.
 type secret struct {
 	data    map[string][]byte
 	sources map[string]string

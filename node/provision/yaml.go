@@ -12,7 +12,7 @@ import (
 // path returns the absolute path of a node's file.
 func (d *ClusterDir) path(name, file string) string { return filepath.Join(d.Dir, name, file) }
 
-// signs reports whether a node gets the checkpoint key. A replica never leads, so it does not need the key.
+// The method signs reports whether a node gets the checkpoint key. A replica never leads, so it does not need the key.
 func (d *ClusterDir) signs(n Node) bool { return d.logHost != "" && !n.Replica }
 
 // isTrial reports whether a node is for local trials: it belongs to a test country, and has only loopback addresses.

@@ -1,5 +1,5 @@
-// Package raftlog holds the Raft log of a running node, and the rules that keep it consistent with the state.
-// Package boltlog implements the file. This package decides what may be written to it and deleted from it.
+// Package raftlog holds the Raft log of a running node, and the rules that keep that log consistent with the state. Package
+// boltlog implements the log's file. Package raftlog decides what may be written to that file and deleted from it.
 //
 //	Log         log.go          reads and writes the file, and measures write latency and size
 //	            rewrite.go      compacts the file into a new one, which removes erased data

@@ -57,7 +57,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // the first argument fails later writes, and the second is the reason for stopping
+	g.stopNode(err, err) // later writes return the first argument; the second is the reason for stopping
 	runtime.Goexit()
 	return err
 }
@@ -87,9 +87,9 @@ func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// store appends entries. After a failed write, it first deletes whatever that write left behind. Raft assumes that none of the
-// failed entries is in the log, and reuses their indexes. Without the deletion, a leftover entry from an older term could follow
-// the new entries.
+// The method store appends entries. If the previous write failed, it first deletes whatever that write left behind. Raft assumes
+// that none of the failed entries is in the log, and reuses their indexes. Without the deletion, a leftover entry from an older
+// term could follow the new entries.
 func (g *GuardedLog) store(entries []*raft.Log) error {
 	if g.lastStoreFailed {
 		last, err := g.LastIndex()

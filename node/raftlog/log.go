@@ -169,7 +169,8 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// write runs the callback, unless writes have been disabled. It records whether the callback failed because the disk is full.
+// The method write runs the callback, unless writes have been disabled. It records whether the callback failed because the disk
+// is full.
 func (l *Log) write(do func() error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -305,7 +306,7 @@ func isFull(err error) bool {
 	if p, ok := errors.AsType[*os.PathError](err); ok && p.Op == "write" {
 		return errors.Is(p, syscall.ENOSPC) || errors.Is(p, syscall.EDQUOT)
 	}
-	return err != nil && strings.HasPrefix(err.Error(), "file resize error") // Bolt hides the cause
+	return err != nil && strings.HasPrefix(err.Error(), "file resize error") // Bolt does not wrap the cause of a resize error
 }
 
 func bigEndian(v uint64) []byte { return binary.BigEndian.AppendUint64(nil, v) }

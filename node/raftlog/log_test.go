@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// fakeNode is a OwnerNode with fixed indexes.
+// fakeNode is an OwnerNode with fixed indexes.
 type fakeNode struct{ durable, committed uint64 }
 
 func (n fakeNode) DurableIndex() (uint64, error) { return n.durable, nil }
@@ -44,7 +44,7 @@ func newLog(t *testing.T, last, durable uint64) *GuardedLog {
 	return g
 }
 
-// store writes the entries from..to, both included, with the given term.
+// The helper store writes the entries from..to, both included, with the given term.
 func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 	t.Helper()
 	if err := s.StoreLogs(entries(from, to, term)); err != nil {
@@ -338,8 +338,8 @@ func TestFailedRenameLeavesLogIntact(t *testing.T) {
 	}
 }
 
-// Raft panics when it cannot read a committed entry. So GetLog ends the calling goroutine instead of returning the error for a
-// corrupt entry.
+// Raft panics when it cannot read a committed entry. To prevent that panic, GetLog does not return an error for a corrupt entry.
+// It ends the calling goroutine instead.
 func TestCorruptEntryStopsNodeBeforeRaftReadsIt(t *testing.T) {
 	t.Parallel()
 	l := newLog(t, 5, 0)

@@ -16,7 +16,7 @@ type sizeEstimate struct {
 	total   int64  // the total bytes ever appended, including those since deleted
 }
 
-// sample records the running total, in bytes, just after the entry at index was appended.
+// A sample holds the running total, in bytes, just after the entry at index was appended.
 type sample struct {
 	index uint64
 	bytes int64
@@ -26,7 +26,8 @@ type sample struct {
 // below its size limit.
 const sampleEvery = 256 << 10
 
-// start resets the estimate for a log that holds the entries first..last, in a file of the given size in bytes.
+// The method start resets the estimate for a log that holds the entries first..last. The size argument is the file's size in
+// bytes.
 func (s *sizeEstimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,7 +66,7 @@ func boltCost(n int) int64 {
 	return int64(pagesPerLeaf * page / entriesPerLeaf)
 }
 
-// stored records an append, given the index of its last entry and its size.
+// The method stored records an append, given the index of its last entry and its size.
 func (s *sizeEstimate) stored(last uint64, bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,7 +77,7 @@ func (s *sizeEstimate) stored(last uint64, bytes int64) {
 	}
 }
 
-// removed records the deletion of the entries up to and including index. Deleted suffixes are not subtracted: they are
+// The method removed records the deletion of the entries up to and including index. Deleted suffixes are not subtracted: they are
 // rare, and an estimate that is too high does no harm.
 func (s *sizeEstimate) removed(index uint64) {
 	s.mu.Lock()
@@ -93,7 +94,7 @@ func (s *sizeEstimate) retained() int64 {
 	return s.total - s.samples[0].bytes
 }
 
-// after returns how many bytes the log would hold without the entries up to index.
+// The method after returns the size in bytes of the entries that follow index.
 func (s *sizeEstimate) after(index uint64) int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

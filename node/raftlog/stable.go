@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// stable is the raft.StableStore that Raft uses for its term and vote. Raft panics if it cannot save its term, so Set never
-// returns an error. On a full disk, Set waits for space, because the node could neither vote nor lead on a full disk anyway. On
-// any other error, or when the node closes, Set terminates the calling goroutine with runtime.Goexit.
+// The type stable is the raft.StableStore that Raft uses for its term and vote. Raft panics if it cannot save its term, so Set
+// never returns an error. On a full disk, Set waits for space, because the node could neither vote nor lead on a full disk
+// anyway. On any other error, or when the node closes, Set terminates the calling goroutine with runtime.Goexit.
 type stable struct {
 	*Log
 	quit <-chan struct{} // closed when the node closes

@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// chronicle builds a registry history with passports and checkpoints. Its entries are a second apart.
+// A chronicle builds a registry history with passports and checkpoints. Its entries are a second apart.
 type chronicle struct {
 	*history
 	t             *testing.T

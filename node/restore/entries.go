@@ -29,8 +29,8 @@ const (
 type verifiedFile struct {
 	path   string
 	header archive.ChangeFileHeader
-	// before is the time of the last entry that precedes this file. A restore with that time as its --until value omits this
-	// file.
+	// The field before holds the time of the last entry that precedes this file. If --until is set to that time, the restore
+	// omits this file.
 	before registry.Millis
 }
 
@@ -134,7 +134,7 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 }
 
 // prepareTape starts recording entries before the first command that may have to be omitted, in case the state must be rolled
-// back. A large recording is discarded once a checkpoint covers all the recorded commands that were in doubt.
+// back. It discards a large recording once a checkpoint has proved every such command in the recording.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

@@ -105,7 +105,7 @@ func (f *federation) emigrant() *passport {
 	return p
 }
 
-// arrival returns the request that completes a passport's move to this country.
+// The method arrival returns the request that completes a passport's move to this country.
 func (f *federation) arrival(p passport) []byte {
 	bundle := f.proveAbroad(p.last.ID)
 	signed, err := registry.ArrivalContent{Sub: p.last.ID, From: f.abroad.country, Seal: registry.DigestOf(bundle.Seal.Root),

@@ -28,7 +28,7 @@ func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, er
 	return &verifiedFile{path: f.Path(), header: h, before: r.latest}, nil
 }
 
-// read queues a file's entries that are not applied yet, up to Restore.Until.
+// The method read queues the entries of a file that are not applied yet, up to Restore.Until.
 func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 	_, err := archive.ReadChangeFile(in, func(e state.Entry) (err error) {
 		if e.Index <= r.index || r.stopped {
@@ -46,8 +46,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Entry times are not monotonic. A preceding entry may have the same time as this entry, or a later time. To exclude this
-		// entry, --until must then exclude the preceding entry too.
+		// Entry times are not monotonic, so a preceding entry may have the same time as this entry, or a later one. In that case,
+		// any --until value that excludes this entry also excludes the preceding entry.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

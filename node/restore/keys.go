@@ -16,8 +16,8 @@ import (
 // This file decides which checkpoint keys a restore trusts. Keys are compared without their log's origin, because a registry
 // keeps its key across a restore, although the origin changes.
 
-// TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. It must not trust the contents of
-// that state, which is not verified yet.
+// A TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. The source must not trust the
+// contents of that state, because the state is not verified yet.
 type TrustedKeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
 // KeySourceFromLogKeys returns a TrustedKeySource that filters the given note verifier keys, and keeps those for a log of the
@@ -66,8 +66,8 @@ func publicKeyOf(verifier string) ed25519.PublicKey {
 	return raw[1:] // drop the algorithm byte
 }
 
-// keyring queries each TrustedKeySource at most once, and only until it finds the key. So a restore with the node's own key needs no
-// network.
+// A keyring queries its TrustedKeySources in turn, each at most once, and stops when it finds the key. A source that uses the
+// network is thus not queried if an earlier source has the key, for example the node's own key file.
 type keyring struct {
 	unasked []TrustedKeySource
 	keys    []ed25519.PublicKey

@@ -84,8 +84,8 @@ func (o *omitter) add(taped tapedEntry) (err error) {
 	return o.flush()
 }
 
-// edit removes the unproved commands from an entry. After the first omission, it also removes the commands that the original
-// registry rejected, because the restored state might accept them.
+// The method edit removes the unproved commands from an entry. After the first omission, it also removes the commands that the
+// original registry rejected, because the restored state might accept them.
 func (o *omitter) edit(e *editedEntry) (err error) {
 	edited := *e.original
 	edited.Commands = slices.Clone(edited.Commands)
@@ -117,7 +117,8 @@ func (o *omitter) diverge(index uint64) error {
 		return err
 	}
 
-	// The shared history includes the last checkpoint, even if its seal is in this entry, before the omitted command.
+	// The shared history always includes the last checkpoint. That holds even if the checkpoint's seal is earlier in the same
+	// entry as the omitted command.
 	position := max(o.store.NextLogPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
 	o.store.SharedPrefix = &fsm.HistoryPrefix{Position: position, Index: index - 1}
 	return nil

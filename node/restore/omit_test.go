@@ -163,8 +163,8 @@ func (h *outageHistory) write(with ...state.Command) {
 	}
 }
 
-// lost returns the writes that a restore must omit: the writes from other countries after the last checkpoint, and the updates to
-// passports that arrived through those writes.
+// The method lost returns the writes that a restore must omit. These are the writes from other countries after the last
+// checkpoint. If such a write moved a passport to this country, the passport's later updates are included too.
 func (h *outageHistory) lost() []modelWrite {
 	return slices.DeleteFunc(slices.Clone(h.writes), func(w modelWrite) bool {
 		if w.kind == state.OperationCommand {

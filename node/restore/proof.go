@@ -37,7 +37,7 @@ type TrustConfig struct {
 	Unverified bool
 }
 
-// evidence collects the checkpoints and suspect commands that a replay has seen so far.
+// The type evidence collects the checkpoints and suspect commands that a replay has seen so far.
 type evidence struct {
 	signers []signer // one element for each series of consecutive checkpoints with the same key
 
@@ -46,7 +46,7 @@ type evidence struct {
 	// commands that follow its seal.
 	beforeSeal, afterSeal *finding
 
-	stored *finding // the first bad signature that the state stored, even if a checkpoint covers it
+	stored *finding // the first bad signature saved in the state, even if a checkpoint covers it
 
 	sealed   commandPosition // the newest seal
 	proved   commandPosition // the seal of the last checkpoint
@@ -78,12 +78,12 @@ func (e *evidence) lastCheckpoint() *state.Publication {
 // signer is a run of consecutive checkpoints that are signed with the same key.
 type signer struct {
 	last *state.Publication
-	// before is an --until value that excludes these checkpoints from a restore. It is 0 if the first of them is in the full
-	// backup.
+	// The field before holds an --until value that excludes these checkpoints from a restore. It is 0 if the first of these
+	// checkpoints is in the full backup.
 	before registry.Millis
 }
 
-// finding is a suspect command, which a restore accepts only if a checkpoint covers it.
+// A finding is a suspect command, which a restore accepts only if a checkpoint covers it.
 type finding struct {
 	entry *fileEntry
 	what  string

@@ -22,8 +22,8 @@ func newBackupQueue(env backups.Env, plan backups.RestorePlan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
-// head returns the next backup to try, with its substitutes. A backup may be postponed in favour of a substitute, but only once.
-// When a postponed backup's turn comes again, head returns it without substitutes.
+// The method head returns the next backup to try, with its substitutes. A backup may be postponed in favour of a substitute, but
+// only once. When a postponed backup's turn comes again, it is returned without substitutes.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
@@ -32,7 +32,7 @@ func (q *backupQueue) head() backups.Backup {
 	return b
 }
 
-// substitutes returns the other waiting backups that reach the same recovery point as the best one.
+// The method substitutes returns the other waiting backups that reach the same recovery point as the best one.
 func (q *backupQueue) substitutes() []backups.Backup {
 	var highest uint64
 	for _, b := range q.waiting {

@@ -49,8 +49,8 @@ type fileError struct {
 func (e *fileError) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *fileError) Unwrap() error { return e.Err }
 
-// run applies the changes that follow a backup to the backup's state. It keeps only the file names and a few entries in memory.
-// After an error, the state must be discarded. If changes are lost, the error states the latest time that a restore can reach.
+// The method run applies the change files that follow a backup. It keeps only the file names and a few entries in memory. After
+// an error, the caller must discard the state. If changes are lost, the error gives the latest time that a restore can reach.
 func (r *replayer) run(ctx context.Context) error {
 	r.index, _ = r.store.AppliedIndexAndTerm()
 	r.latest = r.store.LastEntryTime()
@@ -193,8 +193,8 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	return nil
 }
 
-// advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost. It does not suggest
-// that for a full disk, a missing key or a later timeline.
+// The method advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost. It never
+// suggests discarding them if the cause is a full disk, a missing key or a later timeline.
 func (r *replayer) advise(err error) error {
 	until := wire.Time(r.latest)
 	if refused, ok := errors.AsType[*fileError](err); ok {

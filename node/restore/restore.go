@@ -58,7 +58,7 @@ func (r *Restore) install(ctx context.Context, in *backups.Reader,
 	return done, err
 }
 
-// plan chooses the files to restore. A restore, a test restore and PrintPlan all use it.
+// The method plan chooses the files to restore. A restore, a test restore and PrintPlan all use it.
 func (r *Restore) plan(ctx context.Context) (backups.RestorePlan, error) {
 	plan, err := r.PlanRestore(ctx, backups.RegistrySeriesName(r.Country, ""), r.Changes...)
 	if err != nil {
@@ -201,7 +201,8 @@ func (r *Restore) firstOpened(ctx context.Context, files []backups.ChangeFile) (
 	return backups.ChangeFile{}, firstErr
 }
 
-// restoreChosen restores the best usable backup. If a file fails, it uses other files instead, provided that no data is lost.
+// restoreChosen restores the best usable backup. If a file fails, restoreChosen uses other files instead, provided that no data
+// is lost.
 func (r *Restore) restoreChosen(ctx context.Context) (Result, error) {
 	plan, err := r.plan(ctx)
 	if err != nil {

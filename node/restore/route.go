@@ -45,8 +45,8 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	}
 }
 
-// cost ranks change files: the lowest cost is best. The criteria, in order of importance, are that the file was not postponed,
-// that it is encrypted, and that no file from the same node has failed.
+// The method cost ranks change files: the lowest cost is best. The criteria, in order of importance, are that the file was not
+// postponed, that it is encrypted, and that no file from the same node has failed.
 func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	if len(r.postponed) > 0 && r.postponed[f.Path()] {
 		cost += 4
@@ -60,8 +60,8 @@ func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	return cost
 }
 
-// substitutes returns the alternatives to a step's preferred (first) change file. It returns nil if that file was already
-// postponed.
+// The method substitutes returns the alternatives to a step's preferred (first) change file. It returns nil if that file was
+// already postponed.
 func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	if r.postponed[step[0].Path()] {
 		return nil

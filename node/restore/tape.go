@@ -78,7 +78,7 @@ func (t *tape) rewind() error {
 	return t.store.RollBackToSavepoint()
 }
 
-// entries yields the recorded entries. Call rewind first.
+// The method entries yields the recorded entries. Call rewind first.
 func (t *tape) entries() iter.Seq2[tapedEntry, error] {
 	return func(yield func(tapedEntry, error) bool) {
 		decoder := gob.NewDecoder(io.NewSectionReader(t.file, 0, math.MaxInt64))

@@ -29,7 +29,7 @@ type NodeStorage struct {
 
 	node string // name of the node
 	dir  string // directory of the Raft log
-	// own identifies the node that owns these data. It does not change while Raft runs.
+	// The field own identifies the node to which these data belong. It does not change while Raft runs.
 	own      identity
 	scrubbed atomic.Uint64 // see ScrubbedIndex
 }
@@ -64,7 +64,7 @@ func (d *NodeStorage) load() error {
 	return d.checkIdentity()
 }
 
-// empty reports whether both the log and the state are empty.
+// The method empty reports whether both the log and the state are empty.
 func (d *NodeStorage) empty() (bool, error) {
 	index, _ := d.State.AppliedIndexAndTerm()
 	last, err := d.Log.LastIndex()
@@ -129,8 +129,8 @@ func (d *NodeStorage) IsRemovedInLocalConfig() bool {
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
 }
 
-// configurations returns the Raft configuration stored in the state, followed by the later ones in the Raft log. Raft must not be
-// running.
+// The method configurations returns the Raft configuration stored in the state, followed by the later ones in the Raft log. Raft
+// must not be running.
 func (d *NodeStorage) configurations() ([]raft.Configuration, error) {
 	all := []raft.Configuration{d.Members()}
 

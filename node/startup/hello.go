@@ -89,8 +89,8 @@ type AdmitRequest struct {
 // AdmitReply is the leader's response when it admits a node without data, which may then start Raft.
 type AdmitReply struct {
 	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms. This matters after a recovery
-	// from quorum loss, which drops all members but one survivor. The dropped members may still be running, with an old
-	// configuration that includes the admitted node.
+	// from quorum loss, which keeps one member and drops all others. The dropped members may still be running, and their old
+	// configuration may include the admitted node.
 	Term uint64 `cbor:"1,keyasint"`
 
 	// Recovered lists the members that were dropped in a recovery and have not rejoined. The admitted node ignores their Raft

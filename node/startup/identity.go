@@ -10,8 +10,8 @@ import (
 
 var keyIdentity = []byte("dcann-identity")
 
-// identity records which node owns a data directory. It is kept in Raft's stable store, beside the
-// node's term and vote. The ID of the registry is stored separately, in the state.
+// An identity records which node owns a data directory. It is kept in Raft's stable store, beside the node's term and vote. The
+// ID of the registry is stored separately, in the state.
 type identity struct {
 	Node string `cbor:"1,keyasint"`
 
@@ -26,8 +26,8 @@ type identity struct {
 	RolledBack bool `cbor:"3,keyasint,omitempty"`
 }
 
-// identity reads the stored identity. It returns nil if there is none: the data are new, or from a release that did
-// not write one.
+// The method identity returns the stored identity. It returns nil if there is none: the data are new, or come from a release that
+// did not write one.
 func (d *NodeStorage) identity() (*identity, error) {
 	return readRecord[identity](d, keyIdentity, "whose data these are")
 }

@@ -12,7 +12,7 @@ import (
 // is not forgotten.
 const outageTTL = 15 * time.Second
 
-// outages tracks the peers that do not respond to calls. It is safe for concurrent use. The zero value is ready to use.
+// The type outages tracks the peers that do not respond to calls. It is safe for concurrent use. The zero value is ready to use.
 type outages struct {
 	mu     sync.Mutex
 	byName map[string]outage
@@ -24,7 +24,7 @@ type outage struct {
 	err         error // the last call's error
 }
 
-// record stores the result of a call. Any response ends an outage, even an error response.
+// The method record saves the result of a call. Any response ends an outage, even an error response.
 func (o *outages) record(name string, err error) {
 	unreached, failed := errors.AsType[*peerrpc.UnreachableError](err)
 

@@ -36,7 +36,7 @@ type Peers struct {
 	caughtUp atomic.Bool // this node has caught up with a leader since it opened its data
 }
 
-// phase holds the two functions that change when Raft starts: the handler of incoming calls, and the source of the member list.
+// A phase holds the two functions that change when Raft starts: the handler of incoming calls, and the source of the member list.
 type phase struct {
 	members func() raft.Configuration // returns the newest configuration that this node knows
 	answer  peerrpc.Handler
@@ -84,7 +84,7 @@ func (o *Peers) connect() (err error) {
 
 func (o *Peers) members() raft.Configuration { return o.phase.Load().members() }
 
-// Call calls a method on the named node, and decodes the result into reply, which may be nil.
+// Call invokes a method on the named node, and decodes the result into reply, which may be nil.
 func (o *Peers) Call(ctx context.Context, nodeName, method string, request, reply any) error {
 	if o.Links == nil {
 		return peerrpc.Unavailablef("node %s cannot be asked: this node is alone", nodeName)
@@ -105,7 +105,7 @@ func (o *Peers) Call(ctx context.Context, nodeName, method string, request, repl
 
 // OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil
 // if that call got a response, or is older than outageTTL. The operator learns the cause of an outage through this method, so
-// callers of Call need not report Call's error.
+// code that uses Peers.Call need not report a failed call itself.
 func (o *Peers) OutageDuration(nodeName string) (time.Duration, error) { return o.outages.of(nodeName) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
@@ -141,7 +141,7 @@ func (o *Peers) KnownPeers() []peerrpc.Peer {
 	return slices.Concat(o.cfg.Nodes, peersOf(o.members()))
 }
 
-// voters returns the voters of the newest configuration that this node knows, with the addresses from AddressOf.
+// The method voters returns the voters of the newest configuration that this node knows. It gets their addresses from AddressOf.
 func (o *Peers) voters() (voters []peerrpc.Peer) {
 	for _, name := range VoterNames(o.members()) {
 		if address, ok := o.AddressOf(name); ok {

@@ -64,8 +64,8 @@ func (o *Peers) RequestAdmission(ctx context.Context, leaderName string) (reply 
 	return reply, err
 }
 
-// HelloFunc sends a hello to another node. This package has the implementation that is used before Raft starts, and package
-// cluster has the one that is used while Raft runs.
+// A HelloFunc sends a hello to another node. There are two implementations. The one in this package is used before Raft starts,
+// and the one in package cluster is used while Raft runs.
 type HelloFunc func(context.Context, peerrpc.Peer) PollResult
 
 // askForVoters sends a hello to p, and adds the voters in the reply to the nodes to poll next.
@@ -89,9 +89,9 @@ func (o *Peers) PollKnownPeers(ctx context.Context, sendHello HelloFunc) []PollR
 	})
 }
 
-// pollNodes calls the ask function for all peers in parallel, and then for any further nodes that their replies name. When every
-// node has responded or timed out, it returns the results sorted by name. If a peer admits this node, pollNodes returns at once,
-// with the results unsorted.
+// pollNodes calls the "ask" callback for all peers in parallel, and then for any further nodes that their replies name. When
+// every node has responded or timed out, pollNodes returns the results sorted by name. If a peer admits this node, pollNodes
+// returns at once, with the results unsorted.
 func (o *Peers) pollNodes(ctx context.Context, peers []peerrpc.Peer,
 	ask func(context.Context, peerrpc.Peer) PollResult) (replies []PollResult) {
 	var asking sync.WaitGroup

@@ -18,14 +18,15 @@ import (
 
 var keyRecovered = []byte("dcann-recovered")
 
-// RecoveryRecord is what a node stores in Raft's stable store after Recover has made it the only member.
+// RecoveryRecord is what a node saves in Raft's stable store after Recover has made that node the only member.
 //
 // The members that Recover dropped may be a majority of the old configuration. If they came back with their old data, Raft would
 // make this node follow them. This node would then discard the writes that it has acknowledged since the recovery. To prevent
 // that, this node ignores their Raft messages until they have rejoined.
 //
 // A node that joins after the recovery receives this record in the AdmitReply, and ignores the former members too. Their old
-// configuration may list the joining node, so one of them could otherwise become leader with that node's vote.
+// configuration may list the joining node. If the joining node did not ignore them, one of them could become leader with its
+// vote.
 type RecoveryRecord struct {
 	FormerMembers []string `cbor:"1,keyasint"`
 
@@ -60,8 +61,8 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 	if earlier != nil {
 		r.FormerMembers = earlier.FormerMembers
 
-		// Clients learn of a recovery only when a new timeline begins. If none has begun since the earlier recovery, keep that
-		// recovery's point of divergence.
+		// Clients learn of a recovery only when a new timeline begins. If no timeline has begun since the earlier recovery, keep
+		// the earlier recovery's point of divergence.
 		if d.State.Timelines().Current().StartIndex <= earlier.Index {
 			r.Position = min(r.Position, earlier.Position)
 			r.Applied = min(r.Applied, earlier.Applied)
@@ -86,13 +87,13 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 	return d.saveRecoveryRecord(r)
 }
 
-// storeReceivedRecovery stores the RecoveryRecord that the admitting node sent. It does nothing if the argument is nil.
+// storeReceivedRecovery saves the RecoveryRecord that the admitting node sent. It does nothing if the argument is nil.
 //
-// An incomplete admission may have left an old record here. That record may list former members that have since rejoined. It is
-// overwritten, so that this node does not wrongly ignore those members.
+// An incomplete admission may have left an old record on this node. The old record may list former members that have since
+// rejoined, and this node must not ignore those members. The received record therefore overwrites the old one.
 //
-// The old record is kept only if it has the higher term. It then describes a later recovery. The sender does not know of that
-// recovery, and so cannot be a member any more.
+// There is one exception. If the old record has the higher term, it describes a later recovery, and is kept. A sender that does
+// not know of the later recovery cannot be a member any more.
 func (d *NodeStorage) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Restore installs the backup archive as the state under dataDir, with the given voters, and creates an empty Raft log. The caller,
-// cluster.Restore, validates cfg.
+// Restore installs the backup archive as the state under dataDir, and makes the given nodes its voters. It also creates an empty
+// Raft log. The caller, cluster.Restore, validates cfg.
 func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.Reader, voters []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
 	if HasNeverJoinedCluster(cfg, dataDir) {

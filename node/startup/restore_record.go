@@ -12,7 +12,7 @@ import (
 
 var keyRestored = []byte("dcann-restored")
 
-// restoreRecord is what a node stores in Raft's stable store when it is restored from a backup.
+// restoreRecord is what a node saves in Raft's stable store when the node is restored from a backup.
 //
 // A restored node has lost the writes that it acknowledged after the backup. If the other nodes of its cluster are still running,
 // the restored node's vote must not count. The node therefore starts Raft only together with nodes that were restored from the

@@ -102,8 +102,8 @@ func (b *startup) checkPeersRestored(local *restoreRecord, replies []PollResult)
 	return with, nil, nil
 }
 
-// errRestoredAlone returns the error for a restored node that finds a running peer from outside its restore. The first argument
-// names the peer.
+// errRestoredAlone returns the error for a restored node that finds a running peer, if that peer was not restored together with
+// it. The first argument names the peer.
 func errRestoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+

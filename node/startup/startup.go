@@ -34,8 +34,8 @@ type Config struct {
 	OpenLog func(path string) (raftlog.File, error)
 }
 
-// startup holds the state of a node that has not started Raft yet. The node checks its data or, if it has none, bootstraps a new
-// cluster or joins an existing one.
+// The type startup holds the state of a node that has not started Raft yet. The node checks its data or, if it has none,
+// bootstraps a new cluster or joins an existing one.
 type startup struct {
 	cfg        Config
 	data       *NodeStorage
@@ -74,8 +74,8 @@ func newStartup(lifetime context.Context, cfg Config, data *NodeStorage, process
 	return b
 }
 
-// run bootstraps or joins a cluster if this node has no data yet, and checks that log, state and settings are
-// consistent. On an error it closes the connections to the peers.
+// The method run bootstraps or joins a cluster if this node has no data yet. It also checks that log, state and settings are
+// consistent. On an error, it closes the connections to the peers.
 func (b *startup) run(ctx context.Context) (_ PreparedNode, err error) {
 	defer func() {
 		if err != nil {
@@ -107,7 +107,7 @@ func (b *startup) run(ctx context.Context) (_ PreparedNode, err error) {
 	return PreparedNode{Data: b.data, Peers: b.others, MayParticipate: takesPart}, ctx.Err()
 }
 
-// answer serves the calls of other nodes. Before Raft starts, only the hello call is available, in which two nodes
+// The method answer serves the calls of other nodes. Before Raft starts, it serves only the hello call, in which two nodes
 // exchange their status.
 func (b *startup) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	if err := peerrpc.CheckMethodSupported(method); err != nil {
@@ -123,8 +123,8 @@ func (b *startup) answer(ctx context.Context, from, method string, request []byt
 	return peerrpc.EncodeReply(peerrpc.EmptyMessage{}, peerrpc.Unavailablef("node %s is still starting", b.cfg.Name))
 }
 
-// hello serves the hello call. q.HasRun means that the caller is a member of a running cluster that expects this node. This
-// node then remembers the caller's address, and polls the caller along with the nodes in its settings.
+// The method hello serves the hello call. If q.HasRun is true, the caller is a member of a running cluster that expects this
+// node. This node then remembers the caller's address, and polls the caller along with the nodes in its settings.
 func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 	if q.HasRun {
 		b.others.learned.add([]peerrpc.Peer{{Name: from, Address: q.Address}})

@@ -18,7 +18,7 @@ type acceptingProvider struct {
 	lineage *registry.Lineage
 	record  *registry.Record
 
-	// Only the leader uses these, in checkAcceptanceLimits.
+	// Only the leader uses these two fields, in checkAcceptanceLimits.
 	revoked bool
 	keyring func() (registry.Keyring, error)
 }

@@ -18,8 +18,8 @@ const (
 	strandPeriod     = 24 * time.Hour
 )
 
-// checkAcceptanceLimits rejects an otherwise valid statement if a revoked provider accepts a strand (Forbidden), or if the strand
-// has reached its rate limit (Quota).
+// checkAcceptanceLimits rejects an otherwise valid statement in two cases: a revoked provider accepts a strand (Forbidden), or
+// the strand has reached its rate limit (Quota).
 func checkAcceptanceLimits(in inputs, acc *registry.Acceptance, provider acceptingProvider, passport *record, strand *strandRow) error {
 	if provider.revoked && acc.Accepted {
 		return registry.Errorf(registry.Forbidden,

@@ -137,7 +137,7 @@ func (a *actor) proposeSealed(before, after bool, c Command) Result {
 	return results[0]
 }
 
-// seal appends a seal to the log of both the store and the model.
+// The method seal appends a seal to the store's log and to the model's log.
 func (a *actor) seal() {
 	at := a.m.nextTime(a.now)
 	r := a.propose(SealProposal().Command())[0]
@@ -166,7 +166,7 @@ func oneOf[T any](t *rapid.T, from []T, label string) T {
 	return from[rapid.IntRange(0, len(from)-1).Draw(t, label)]
 }
 
-// pick draws an existing holder, or returns nil if a new one should be created.
+// The method pick draws an existing holder, or returns nil if the caller should create a new one.
 func (a *actor) pick() *person {
 	if len(a.people) == 0 || len(a.people) < 6 && rapid.IntRange(0, 4).Draw(a.rt, "new") == 0 {
 		return nil
@@ -413,7 +413,7 @@ func (a *actor) replay() {
 	}
 }
 
-// tick applies an entry that only lets the store sweep, that is, delete the disclosures that have expired.
+// The method tick applies an entry with no other purpose than to run a sweep, which deletes the expired disclosures.
 func (a *actor) tick() {
 	at := a.m.nextTime(a.now)
 	a.propose(TickProposal().Command())

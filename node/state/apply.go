@@ -127,7 +127,7 @@ func (a *applier) applyEntry(e *Entry, batch *Batch) ([]Result, error) {
 	return results, a.w.setRow(keyCounters, &a.counters)
 }
 
-// skipped returns the results for an entry that was already applied: one error per command.
+// The function skipped returns the results for an entry that was already applied: one error per command.
 func skipped(e *Entry) ([]Result, error) {
 	if e.Configuration {
 		return nil, nil
@@ -153,7 +153,7 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
 		// The entry is damaged. The command cannot come from a newer release, because such a release raises the cluster version
-		// before it uses a new command. This node would have stopped at that point.
+		// before it uses a new command. This node would already have stopped at the entry that raised the version.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
@@ -201,8 +201,8 @@ func noPolicy() error {
 	return registry.Errorf(registry.Unavailable, "registry has no policy yet")
 }
 
-// salt returns the salt for a log entry of the current command. An entry publishes only a salted hash of its signed object, so
-// that nobody can confirm a guess at the object.
+// The method salt returns the salt for a log entry of the current command. An entry publishes only a salted hash of its signed
+// object, so that nobody can confirm a guess at the object.
 //
 // The command's first entry (nth is 0) gets SHA-256(seed ‖ command index as 8 bytes). For each further entry, nth is appended to
 // the hash input as one byte.
@@ -280,14 +280,14 @@ func resultOf(known *Result) Result {
 	return *known
 }
 
-// times returns the times against which the commands of the current entry are validated.
+// The method times returns the times against which the commands of the current entry are validated.
 func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.batch.Time} }
 
-// commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
+// The method commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
 // Readers cache responses. Each response is tagged with a view.ChangeStamp, which holds the version counters of the records used
-// in the response. A reader that has waited for an index must never mistake an outdated cached response for a current one. commit
-// therefore first writes the rows, then increments the counters, and then publishes the applied index.
+// in the response. A reader that has waited for an index must never mistake an outdated cached response for a current one. To
+// ensure that, this method first writes the rows, then increments the counters, and then publishes the applied index.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// An empty store has no policy. Both Check and ApplyBatch then reject an operation, and nothing is written.
+// An empty store has no policy. Both ValidateAndBuildProposal and ApplyBatch then reject an operation, and nothing is written.
 func TestWritesAreUnavailableBeforeFirstPolicy(t *testing.T) {
 	t.Parallel()
 	s := openMem(t, vfs.NewMem())

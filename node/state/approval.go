@@ -14,12 +14,12 @@ import (
 // ApplyBatch validates each command separately, so the leader must know in advance that both will be accepted. See "Approvals" in
 // DESIGN.md and in node/cluster/DESIGN.md.
 
-// ApprovalCommandType is the command type of an approval. It is used only to call Parse and to forward the approval from a follower
-// to the leader, and never appears in a Raft entry.
+// ApprovalCommandType is the command type of an approval. It is used only to call ParseSigned, and to forward the approval from a
+// follower to the leader. It never appears in a Raft entry.
 const ApprovalCommandType CommandType = 255
 
-// Approval is an organisation's update operation, paired with the "active" status statement that accredits it. Only Parse creates
-// an Approval.
+// Approval is an organisation's update operation, paired with the "active" status statement that accredits it. Only ParseSigned
+// creates an Approval.
 type Approval struct {
 	update *registry.Operation
 	status *registry.StatusStatement
@@ -30,7 +30,8 @@ func (a *Approval) Message() jws.Message { return a.status.Message() }
 
 // Bytes implements registry.Signed. It returns a wire.Approval as JSON.
 func (a *Approval) Bytes() []byte {
-	text, _ := wire.Encode(wire.Approval{Operation: string(a.update.Bytes()), Status: string(a.status.Bytes())}) // both are ASCII
+	// Encoding cannot fail, because both strings are ASCII.
+	text, _ := wire.Encode(wire.Approval{Operation: string(a.update.Bytes()), Status: string(a.status.Bytes())})
 	return text
 }
 
@@ -69,8 +70,8 @@ func (c *Command) Approval() *Approval {
 	return a
 }
 
-// checkApproval implements Check for an approval. The proposal's command is only a placeholder, because other writes may be
-// applied before the approval is proposed.
+// checkApproval implements ValidateAndBuildProposal for an approval. The proposal's command is only a placeholder, because other
+// writes may be applied before the approval is proposed.
 func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Result, error) {
 	_, known, err := s.ApprovalCommands(a, now)
 	if err != nil || known != nil {
@@ -82,7 +83,7 @@ func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Resu
 // ApprovalCommands validates an approval. It returns exactly one of three things:
 //   - the approval's two commands;
 //   - if the approval is a duplicate, the original result of its status statement;
-//   - an error like those of Check.
+//   - an error like those of ValidateAndBuildProposal.
 //
 // The caller must put both commands in one batch, with Batch.Time set to the "now" argument. The caller must also ensure that no
 // operation, status or policy is applied between this call and that batch. ApplyBatch then accepts both commands.

@@ -215,12 +215,13 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
-	// The bundle lists the proofs that closed the earlier moves. Build the current move's closing proof from the bundle's own
-	// proofs.
+	// The bundle lists a closing proof for each earlier move, which shows that the source registry froze the passport. Build the
+	// closing proof of the current move from the bundle's other proofs.
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
 
-	// The bundle has one entry for each step of the history: an operation, a closing or an arrival.
+	// The bundle has one entry for each step of the history. A step is an operation, a source registry's closing of the passport,
+	// or an arrival statement.
 	for step := range l.Steps() {
 		e := entries[0]
 		entries = entries[1:]
@@ -235,7 +236,7 @@ func historyItemsOf(history *registry.Replay, b *proof.Bundle) (items []historyI
 			}
 			items = append(items, historyItem{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
-			// An arrival directly follows its closing, and completes the item of that move.
+			// An arrival statement directly follows the step that closed the passport, and completes the item of the same move.
 			move := items[len(items)-1].Move
 			move.Arrival = e.JWS
 			move.ArrivedSalt = e.Salt
@@ -294,8 +295,8 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 	return all, nil
 }
 
-// fill skips the items that are already staged, and adds as many of the rest as fit into the page. If all of them fit with room
-// to spare, fill sets c.Last to mark the page as the last one.
+// The method fill skips the items that are already staged, and adds as many of the rest as fit into the page. If all of them fit
+// with room to spare, it sets c.Last to mark the page as the last one.
 func (c *arrivalPage) fill(items []historyItem, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
@@ -364,7 +365,8 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	return a.arrive(of, c.Last, parsed)
 }
 
-// stage writes the rows of one history item. They may overwrite rows from the passport's earlier stay in this registry.
+// The method stage writes the rows of one history item. These may overwrite rows from the passport's earlier stay in this
+// registry.
 func (a *applier) stage(of ref, p historyItem) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)

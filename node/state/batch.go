@@ -38,7 +38,7 @@ type Command struct {
 	Bytes []byte
 	Pins  []HeadPrecondition
 
-	object   registry.Signed // the object parsed from Bytes, or nil unless this node has validated the command
+	object   registry.Signed // the object parsed from Bytes; set only if this node has validated the command
 	received *receivedObject // set by ApplyBatch for a signed object that another node has proposed
 }
 
@@ -72,8 +72,8 @@ type Result struct {
 	// Err is nil, or the reason why the command was rejected. It wraps a registry.Kind.
 	Err error
 
-	// Index is the Raft index of the command's entry. For a duplicate that Check found, it is the applied index at the time of
-	// the check. Reads on a node that has applied Index reflect the result.
+	// Index is the Raft index of the command's entry. If ValidateAndBuildProposal found a duplicate, Index is the applied index
+	// at the time of that check. Reads on a node that has applied Index reflect the result.
 	Index uint64
 
 	// Duplicate means that the object was already stored. ID, Op, Seq and Position then describe the original.
@@ -192,7 +192,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 // overflow.
 const maxTime registry.Millis = 1 << 48
 
-// check enforces the limits of a batch.
+// The method check enforces the limits of a batch.
 func (b *Batch) check() error {
 	if n := len(b.Commands); n < 1 || n > MaxCommands {
 		return fmt.Errorf("the batch has %d commands: expected 1 to %d", n, MaxCommands)

@@ -44,9 +44,9 @@ func (l Log) BuildBundle(ctx context.Context, id registry.ID, q proof.Query, onS
 
 // SubjectBundle returns the proof of the published map's entry for any subject. Any error has the kind Unavailable.
 //
-// Anyone can read subjects from the log, so the bundle contains no signed objects. A provider's statement about a strand, for
-// example, would reveal which passport has the strand. There are two exceptions, both public: the policy's bundle includes its
-// history, and the root zone's bundle includes its last entry.
+// Anyone can read subjects from the log and request their bundles. The bundle therefore contains no signed objects, which could
+// reveal private data. A provider's statement about a strand, for example, would reveal which passport has the strand. There are
+// two exceptions, both public: the policy's bundle includes its history, and the root zone's bundle includes its last entry.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -72,7 +72,7 @@ type prover struct {
 	pub     *Publication // the checkpoint that the proofs lead to
 	bundle  *proof.Bundle
 	bytes   int // total size of the entries in bundle
-	// step is called for each entry and each strand. If it returns an error, the proof is aborted.
+	// The step callback runs for each entry and each strand. If it returns an error, the proof is aborted.
 	step func() error
 
 	// These fields are used only by Log.ForEachBundle.
@@ -148,7 +148,7 @@ func (p *prover) readLogRow(position uint64) (row logEntryRow, err error) {
 	return row, err
 }
 
-// entry pairs a signed object, in compact JWS form, with the time and the salt of the log entry at the given position.
+// The method entry pairs a signed object, in compact JWS form, with the time and the salt of the log entry at the given position.
 func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	row, err := p.readLogRow(position)
 	if err == nil && row.entry.Salt == nil {
@@ -160,7 +160,7 @@ func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	return proof.Entry{Time: row.entry.Time, Salt: *row.entry.Salt, JWS: compact}, p.step()
 }
 
-// record adds the proof of a record, or of its absence, to the bundle.
+// The method record extends the bundle with the proof of a record, or of its absence.
 func (p *prover) record(id registry.ID, q proof.Query) error {
 	opening, proved, err := p.lookUp(merkle.RecordKey(string(id)))
 	h := &proof.History{ID: id, Map: proved}
@@ -205,8 +205,8 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	return p.contents(rec, opening.Count-1, opening, q) // each leaf of a passport is an operation
 }
 
-// contents adds the parts of the bundle that follow the history: the requested version and the strands. seq is the record's last
-// published operation.
+// The method contents adds the parts of the bundle that follow the history: the requested version and the strands. The seq
+// argument is the number of the record's last published operation.
 func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q proof.Query) (err error) {
 	if q.Version != "" {
 		seq, err = p.version(rec, q.Version)
@@ -229,8 +229,8 @@ func unknownEntries(parameter string, from, count uint64) error {
 			"retry with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
-// version makes the bundle show the record as of the operation op, and returns that operation's seq. It returns a NotFound error
-// unless op is published.
+// The method version makes the bundle show the record as of the operation op, and returns that operation's seq. It returns a
+// NotFound error unless op is published.
 func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	seq, found, err := findOperation(p, rec, op)
 	if found && err == nil {
@@ -246,7 +246,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	return seq, err
 }
 
-// policies adds the history of the policy. The argument is the number of entries to skip.
+// The method policies adds the history of the policy to the bundle. The argument is the number of entries to skip.
 func (p *prover) policies(from uint64) error {
 	if p.omitPolicy {
 		return nil
@@ -281,8 +281,8 @@ func (p *prover) policies(from uint64) error {
 // pageBytes is the total size of signed objects at which a page ends. It leaves room for the strands and their proofs.
 const pageBytes = proof.MaxBundle / 4
 
-// history adds one page of a record's history. The argument "from" is the number of leaves to skip, and "count" is the record's
-// total number of published leaves.
+// The method history adds one page of a record's history to the bundle. The argument "from" is the number of leaves to skip, and
+// "count" is the record's total number of published leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
 	w, err := p.seek(rec, from)
 	if err != nil {
@@ -313,8 +313,8 @@ func (p *prover) add(e proof.Entry) {
 	p.bytes += len(e.JWS)
 }
 
-// strands adds the strands of the record version seq, and their providers. It includes the public strands and the
-// strands whose disclosures the client has sent (known).
+// The method strands adds the strands of record version seq to the bundle, with their providers. It includes the public strands,
+// and the strands whose disclosures the client has sent in the argument "known".
 func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
 	// Fast path: seq is the current version, no disclosures of older versions are stored (rec.Kept), and the client has sent
 	// none. The record's row then holds all strands, in the right order.
@@ -356,8 +356,8 @@ func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) e
 	return nil
 }
 
-// strand adds one strand with its provider's last published statement. It also adds the provider's proof if the provider is
-// registered here.
+// The method strand adds one strand to the bundle, with its provider's last published statement. It also adds the provider's
+// proof if the provider is registered here.
 func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	if err := p.step(); err != nil {
 		return err

@@ -80,7 +80,7 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 	return e, err
 }
 
-// back moves the cursor of an organisation back by one entry, which must exist.
+// The method back moves the cursor of an organisation to the previous entry, which must exist.
 func (w *historyCursor) back(p *prover, rec *record) error {
 	op, err := operationAt(p, rec, w.operations-1)
 	if err != nil {

@@ -11,13 +11,13 @@ import (
 // This file builds proof bundles for many records at once. A bundle has a record's signed history, and the Merkle
 // proofs that tie the history to the published checkpoint (the signed root of the log).
 
-// ForEachBundle proves several records against the same checkpoint, and passes every bundle to visit. The first bundle proves the
-// history of the registry's policy, skipping its first knownPolicies entries. One bundle per record follows, in the order of ids.
-// These bundles omit the policy. If visit fails, ForEachBundle returns that error. Any other error has the kind Unavailable, or
-// Conflict if knownPolicies is too high.
+// ForEachBundle proves several records against the same checkpoint, and passes every bundle to the visit callback. The first
+// bundle proves the history of the registry's policy, skipping its first knownPolicies entries. One bundle per record follows, in
+// the order of ids. These bundles omit the policy. If the callback fails, ForEachBundle returns that error. Any other error has
+// the kind Unavailable, or Conflict if knownPolicies is too high.
 //
-// maxStepsPerRecord limits the work: each history entry and each strand of a passport counts as one step. visit receives a
-// nil bundle if a record exceeds this limit, if it needs more than one page, or if BuildBundle would fail for it.
+// maxStepsPerRecord limits the work: each history entry and each strand of a passport counts as one step. The callback receives a
+// nil bundle for a record that exceeds this limit, that needs more than one page, or for which BuildBundle would fail.
 func (l Log) ForEachBundle(
 	ctx context.Context, ids []registry.ID, knownPolicies uint64, maxStepsPerRecord int, visit func(*proof.Bundle) error,
 ) error {
@@ -60,7 +60,7 @@ func (l Log) ForEachBundle(
 	return err
 }
 
-// provider returns the Merkle proof of a storage provider's record. Many passports name the same provider, so ForEachBundle
+// The method provider returns the Merkle proof of a provider's record. Many passports name the same provider, so ForEachBundle
 // caches these proofs in p.providers.
 func (p *prover) provider(id registry.ID) (proof.Bytes, error) {
 	if cached := p.providers[id]; cached != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // This file builds the proof bundle of a passport that has moved between countries. The passport's history is a sequence of
-// steps: operations, the closing (release) by each old registry, and the arrival at each new one.
+// steps, of three kinds: an operation, an old registry closes (freezes) the passport, or the passport arrives at a new registry.
 //
 // Each step is a leaf in the Merkle log of the country where the step happened. A bundle proves the history only up to the seal
 // that ends this registry's published log. The stored record may be newer than that seal.
@@ -56,8 +56,8 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		if err := p.steps(rec, q.From, stepsAnywhere); err != nil || h.More {
 			return err
 		}
-		// For each complete move, the bundle needs the old registry's proof of the closing. last.Move counts from 0, so it equals
-		// the number of moves that were complete before the last step. Add one if that step is an arrival.
+		// For each complete move, the bundle needs the proof that the old registry closed the passport. last.Move counts from 0,
+		// so it equals the number of moves that were complete before the last step. Add one if that step is an arrival.
 		if last.Type == registry.EntryArrived {
 			last.Move++
 		}
@@ -79,8 +79,8 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	return p.contents(rec, last.Seq, sealed, q)
 }
 
-// steps adds one page of a moved passport's history steps. The argument "from" is the number of steps to skip, and "count" is the
-// total number of steps, including the skipped ones.
+// The method steps adds one page of a moved passport's history to the bundle. The argument "from" is the number of steps to skip,
+// and "count" is the total number of steps, including the skipped ones.
 func (p *prover) steps(rec *record, from, count uint64) error {
 	p.bundle.Record.From = from
 	var n uint64

@@ -17,7 +17,7 @@ type Proposal struct{ command Command }
 // Command returns the command to put into a Batch. The caller must not modify it.
 func (p Proposal) Command() Command { return p.command }
 
-// times returns the times against which the leader validates an object, given the leader's current clock reading.
+// The method times returns the times against which the leader validates an object, given the leader's current clock reading.
 func (cur *visibleState) times(clock registry.Millis) checkTimes {
 	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
@@ -43,8 +43,8 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	return known, nil
 }
 
-// ValidateAndBuildProposal validates an object on the leader, before the object is proposed. The argument "now" is the leader's clock. Check returns
-// exactly one of three things: a proposal, a duplicate's original result, or an error.
+// ValidateAndBuildProposal validates an object on the leader, before the object is proposed. The argument "now" is the leader's
+// clock. The method returns exactly one of three things: a proposal, a duplicate's original result, or an error.
 //
 // The result reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is up to date.
 //

@@ -24,16 +24,16 @@ type commandSpec struct {
 
 	typ   string // the typ header of the object's JWS
 	parse func([]byte) (registry.Signed, error)
-	// replay parses a committed object. If replay is set, ApplyBatch verifies the object's signature.
+	// The replay function parses a committed object. If this field is set, ApplyBatch verifies the object's signature.
 	replay   func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 
-	// space is the first byte of the database keys under which statements of this type are stored. A key is space ‖ ref ‖ … ‖
-	// count (8 bytes), where ref identifies the record that the statement is about. Erasing the record removes these rows, and
-	// everything else that is stored about the statements.
+	// The field space is the first byte of the database keys under which statements of this type are stored. A key is space ‖ ref
+	// ‖ … ‖ count (8 bytes), where ref identifies the record that the statement is about. Erasing the record removes these rows,
+	// and everything else that is stored about the statements.
 	space byte
 
-	// entries lists the log entry types that these statements append.
+	// The field entries lists the log entry types that these statements append.
 	entries []registry.EntryType
 }
 
@@ -55,7 +55,7 @@ func CommandTypeForJWSTyp(typ string) CommandType {
 	return commands[i].command
 }
 
-// CommandTypeOf returns the type of command that carries o. Parse needs it to parse o.Bytes().
+// CommandTypeOf returns the type of command that carries o. ParseSigned needs that type to parse o.Bytes().
 func CommandTypeOf(o registry.Signed) CommandType {
 	switch o := o.(type) {
 	case *bundledStatement:

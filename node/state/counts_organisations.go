@@ -25,7 +25,8 @@ type organisationCounter struct {
 	published atomic.Pointer[RecordCounts] // nil until every organisation has been read once
 
 	mu sync.Mutex
-	// changed holds the organisations that were written since the queue was last filled. It is nil before the first update.
+	// The field changed holds the organisations that were written since the queue was last filled. It is nil before the first
+	// update.
 	changed map[ref]struct{}
 
 	// Store.counting guards the rest.
@@ -59,7 +60,7 @@ func (c *organisationCounter) takeChanged() []ref {
 	return changed
 }
 
-// update reads the next few organisations in the queue, and publishes the counts once the queue is empty.
+// The method update reads the next few organisations in the queue, and publishes the counts once the queue is empty.
 func (c *organisationCounter) update(db pebble.Reader) (more bool, err error) {
 	if len(c.queue) == 0 {
 		c.queue = c.takeChanged() // start tracking before the initial listing, so that no write is missed
@@ -86,7 +87,7 @@ func (c *organisationCounter) update(db pebble.Reader) (more bool, err error) {
 	return false, nil
 }
 
-// list queues all organisations.
+// The method list puts all organisations into the queue.
 func (c *organisationCounter) list(db pebble.Reader) error {
 	prefix := indexPrefix(indexAll, "")
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
@@ -111,7 +112,7 @@ func (c *organisationCounter) list(db pebble.Reader) error {
 	return nil
 }
 
-// count reads one organisation, and replaces its earlier contribution to the counts.
+// The method count reads one organisation, and replaces its earlier contribution to the counts.
 func (c *organisationCounter) count(r reader, of ref) error {
 	org, err := loadRecord(r, of.id())
 	if err != nil {

@@ -23,7 +23,7 @@ const recordsPerScan = 1024
 // passportTally counts the passports whose keys sort before a cursor (the "next" field). The zero value has counted nothing.
 type passportTally struct {
 	counts [5]int64 // indexed like statusCodes
-	// next is the first record that has not been counted yet. It is unused once the tally is complete.
+	// The field next is the first record that has not been counted yet. It is unused once the tally is complete.
 	next     ref
 	complete bool
 }
@@ -144,7 +144,7 @@ func (s *Store) finishPassportScan(it *pebble.Iterator, limit int) error {
 	}
 
 	for _, w := range missed {
-		found.adjust(w) // adjust ignores writes beyond the new cursor, because a later scan will see them
+		found.adjust(w) // found.adjust ignores writes beyond the new cursor; a later scan will see them
 	}
 	cur := *s.visible.Load()
 	for code, n := range cur.passports.counts {

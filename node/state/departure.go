@@ -18,14 +18,14 @@ import (
 //  3. The source receives the proof that the passport has arrived (applyDeparture).
 //  4. After keptAfterArrival, the source deletes all but a tombstone (purgeAway).
 //
-// A transfer can be undone during the recovery window, which the registry's policy sets. The closing is an entry in the source's
-// log, and the arrival is an entry in the destination's log.
+// A transfer can be undone during the recovery window, which the registry's policy sets. The source logs an entry when it closes
+// the passport, and the destination logs an entry when the passport arrives.
 
 // keptAfterArrival is how long the source keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is the stored data of one move. A proof of the move needs the salts and texts in this row, because the log has only
-// salted hashes of the closing and the arrival. At the source, only MovedSalt is set.
+// moveRow is the stored data of one move. The log entries for closing a passport and for its arrival hold only salted hashes. A
+// proof of the move therefore needs the salts and texts in this row. At the source, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
@@ -74,9 +74,9 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 		return err
 	}
 
-	// The destination needs the source's proof of the closing, and limits the size of that proof. The proof contains all versions
-	// of the source's policy. These versions may take at most half of the limit. The other half is reserved for the log's signed
-	// checkpoint.
+	// The destination needs the proof that the source has closed the passport, and limits the size of that proof. The proof
+	// contains all versions of the source's policy. These versions may take at most half of the limit. The other half is reserved
+	// for the log's signed checkpoint.
 	policyBytes := 0
 	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)
@@ -138,13 +138,14 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 	return a.w.setRow(of.key(), &rec.recordRow)
 }
 
-// appendMoveEntry appends the log entry for a passport's closing or arrival.
+// appendMoveEntry appends the log entry which records that a passport was closed, or that it has arrived.
 func (a *applier) appendMoveEntry(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
 	return a.appendRow(logEntryRow{entry: LogEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
 		Commitment: commitment(salt, m)}})
 }
 
-// departure is the content of a DepartureCommand: a passport that was closed here has arrived in its new country.
+// The type departure is the content of a DepartureCommand. It states that a passport that was closed here has arrived in its new
+// country.
 type departure struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID

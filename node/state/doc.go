@@ -4,9 +4,9 @@
 //
 // A write takes three steps:
 //
-//	p, known, err := store.Check(op, now)                // the leader validates op against its state
-//	batch.Commands = append(batch.Commands, p.Command()) // one Raft entry holds many commands
-//	results, err := store.ApplyBatch(entries)            // every node applies the committed entries
+//	p, known, err := store.ValidateAndBuildProposal(op, now) // the leader validates op against its state
+//	batch.Commands = append(batch.Commands, p.Command())     // one Raft entry holds many commands
+//	results, err := store.ApplyBatch(entries)                // every node applies the committed entries
 //
 // To read a record, call Store.Record. The view that it returns has a Stamp. A response rendered from the view may be cached
 // while Store.IsStampCurrent(stamp) is true.

@@ -40,7 +40,7 @@ type bundledStatement struct {
 	raw     []byte
 	bundle  *proof.Bundle
 
-	// These fields cache the result of verifying the bundle, and the trust settings that it was verified with.
+	// These fields cache the result of verifying the bundle, and the trust settings used for that verification.
 	trust  *proof.Trust
 	answer *proof.Answer
 }
@@ -95,11 +95,11 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 	return spec
 }
 
-// prove verifies that the bundle comes from the given country, and returns what the bundle proves about the record with the given
-// id. The error's kind is Invalid, or a kind that TrustFunc returns.
+// The method prove verifies that the bundle comes from the given country, and returns what the bundle proves about the record
+// with the given id. The error's kind is Invalid, or a kind that TrustFunc returns.
 //
-// The verification is cached. The history of a passport that moves here can need several Raft entries, and the leader checks the
-// same bundle before each of them.
+// The result of the verification is cached, because the leader may check the same bundle several times. When a passport moves
+// here, its history can need several Raft entries, and the leader checks the bundle before each of them.
 func (o *bundledStatement) prove(in inputs, country registry.Country, id registry.ID) (*proof.Subject, error) {
 	trust, err := in.zone(country)
 	if err != nil {
@@ -164,9 +164,9 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 	return checkProvedAcceptance(in, acc, provider)
 }
 
-// cachedSigner returns a statement's foreign provider from the cache, if a recent bundle has proved the key that signed the
-// statement. Otherwise it returns nil rather than an error, for two reasons: the key may be newer than the bundle, and outsiders
-// must not learn which providers have sent a bundle.
+// cachedSigner looks up a statement's foreign provider in the cache. It returns the provider if a recent bundle has proved the
+// key that signed the statement. Otherwise it returns nil rather than an error, for two reasons: the key may be newer than the
+// bundle, and outsiders must not learn which providers have sent a bundle.
 func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	trust, err := in.zone(acc.Iss.Country())
 	if err != nil {

@@ -17,13 +17,13 @@ type provedProvider struct {
 	trust      *proof.Trust // the trust settings with which the bundle was verified
 }
 
-// valid reports whether p's bundle would still verify: the trust settings are unchanged, and the checkpoint is not too old. p may
-// be nil.
+// The method valid reports whether p's bundle would still verify: the trust settings are unchanged, and the checkpoint is not too
+// old. p may be nil.
 func (p *provedProvider) valid(trust *proof.Trust, now registry.Millis) bool {
 	return p != nil && p.trust == trust && now.Time().Sub(p.checkpoint.Time) <= proof.MaxAge
 }
 
-// bytes estimates the memory that p takes.
+// The method bytes returns an estimate of p's size in memory.
 func (p *provedProvider) bytes() int {
 	const perKey = 200
 	return 2*registry.MaxPayload + len(p.checkpoint.Note) + perKey*len(p.ring)

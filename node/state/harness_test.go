@@ -58,7 +58,7 @@ type fixture struct {
 	log              []Entry
 	accreditationKey jws.PrivateKey // signs policies and status statements
 
-	country registry.Country // empty: testCountry
+	country registry.Country // if empty, the country is testCountry
 }
 
 func must(t failer, err error) {
@@ -130,8 +130,8 @@ func (fx *fixture) propose(commands ...Command) []Result {
 	return results[0]
 }
 
-// submit takes the return values of Store.ValidateAndBuildProposal. Like a leader, it proposes the command unless Check rejected it or found a
-// duplicate.
+// The method submit takes the return values of Store.ValidateAndBuildProposal. Like a leader, it proposes the command unless the
+// validation rejected the command or found a duplicate.
 func (fx *fixture) submit(p Proposal, known *Result, err error) (Result, error) {
 	fx.t.Helper()
 	if err != nil {
@@ -220,7 +220,7 @@ func (fx *fixture) wantRefused(kind registry.Kind, err error) {
 	}
 }
 
-// record reads the public view of a record, which must exist.
+// The method record returns the public view of a record, which must exist.
 func (fx *fixture) record(id registry.ID) *view.Record {
 	fx.t.Helper()
 	v, err := fx.store.Record(id)
@@ -249,7 +249,7 @@ func newPerson(t failer) *person {
 	return &person{keys: []jws.PrivateKey{testkit.Key(), testkit.Key()}, grantKey: testkit.Key()}
 }
 
-// record returns a passport record with the keys of p and these strands.
+// The method record returns a passport record with the keys of p and these strands.
 func (p *person) record(strands ...registry.Digest) *registry.Record {
 	r := &registry.Record{
 		Kind:    registry.Passport,

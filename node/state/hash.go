@@ -56,7 +56,8 @@ const (
 	deletedRow = 0
 )
 
-// chained returns the hash chain extended by one write. The "what" argument is wroteRow or deletedRow, and row is the rowHash.
+// The function chained returns the hash chain extended by one write. The "what" argument is wroteRow or deletedRow, and row is
+// the rowHash.
 func chained(chain [32]byte, what byte, row [32]byte) [32]byte {
 	var b [65]byte
 	copy(b[:], chain[:])
@@ -100,7 +101,7 @@ func (r *hashRing) add(entries ...hashedEntry) {
 	}
 }
 
-// at returns the entry with this index, if the ring still has it.
+// The method at returns the entry with this index, if the ring still has it.
 func (r *hashRing) at(index uint64) (hashedEntry, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -108,7 +109,7 @@ func (r *hashRing) at(index uint64) (hashedEntry, bool) {
 	return e, e.known && e.index == index
 }
 
-// hashed returns the hashes after the entry that was just applied.
+// The method hashed returns the hashes after the entry that was just applied.
 func (w *writer) hashed() hashedEntry {
 	return hashedEntry{known: true, index: w.applied.Index, chain: w.chain, content: w.content}
 }

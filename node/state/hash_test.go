@@ -148,8 +148,8 @@ func TestStateHashIsAvailableOnceEntryIsApplied(t *testing.T) {
 	readers.Wait()
 }
 
-// Result.Index is normally the Raft index of the command's entry. If Check finds a duplicate, Result.Index is the store's applied
-// index.
+// Result.Index is normally the Raft index of the command's entry. If ValidateAndBuildProposal finds a duplicate, Result.Index is
+// the store's applied index.
 func TestResultIncludesRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -187,7 +187,7 @@ func TestResultIncludesRaftIndex(t *testing.T) {
 	_, err := fx.submit(fx.store.ValidateAndBuildProposal(a, fx.now))
 	must(t, err)
 
-	// For a duplicate of any kind, Check reports the store's current index.
+	// For a duplicate of any kind, ValidateAndBuildProposal reports the store's current index.
 	fx.propose(TickProposal().Command())
 	cases := map[string]func() (Proposal, *Result, error){
 		"create":     func() (Proposal, *Result, error) { return fx.store.ValidateAndBuildProposal(create, fx.now) },

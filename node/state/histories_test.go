@@ -47,7 +47,7 @@ type historyStep struct {
 	RetryAfterMillis              int64
 }
 
-// player submits a history's signed statements to a store as a leader does, one per Raft entry.
+// A player submits a history's signed statements to a store as a leader does, one per Raft entry.
 type player struct {
 	s     *Store
 	index uint64
@@ -79,7 +79,7 @@ func (p *player) isRevoked(id registry.ID) bool {
 	return err == nil && v.Organisation != nil && v.Organisation.OrgStatus == registry.OrgRevoked
 }
 
-// step parses, checks and submits the operation, status statement or acceptance in st.
+// The method step parses, checks and submits the operation, status statement or acceptance in st.
 func (p *player) step(st historyStep) (Result, error) {
 	switch {
 	case st.Operation != "":

@@ -19,9 +19,10 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil lets most signature checks be skipped: only statements that were stored up to this time must be rechecked
-	// against the keyring. A later statement was already checked against the current keys. If the provider ever had a key stolen
-	// or an operation undone, the value is the time of the provider's newest operation. Otherwise it is 0.
+	// recheckUntil allows most signature checks to be skipped. Only statements that were stored up to this time must be rechecked
+	// against the keyring, because later statements were already checked against the current keys. If the provider ever had a key
+	// stolen or an operation undone, recheckUntil is the time of the provider's newest operation. If neither has happened, it is
+	// 0.
 	recheckUntil registry.Millis
 }
 

@@ -24,7 +24,7 @@ func (fx *fixture) editKeys(o *org, edit func([]registry.Key) []registry.Key) {
 	fx.mustUpdate(&o.person, secondKey, r)
 }
 
-// retire retires the first key of o, backdated by the given duration.
+// The method retire marks the first key of o as retired. The retirement is backdated by the given duration.
 func (fx *fixture) retire(o *org, ago time.Duration) {
 	fx.editKeys(o, func(keys []registry.Key) []registry.Key {
 		keys[0].Retired = new(fx.now.Add(-ago).Unix())
@@ -38,8 +38,9 @@ func (fx *fixture) replaceKey(o *org) {
 	fx.editKeys(o, func([]registry.Key) []registry.Key { return o.orgRecord().Keys })
 }
 
-// wantAccepted checks whether a resolver shows p's only strand as accepted. fx is the registry of the passport p, and home is the
-// registry of the provider o. If they are the same registry, wantAccepted also checks the node's view and proof.
+// wantAccepted checks whether a resolver shows p's only strand as accepted. The argument fx is the registry of the passport p,
+// and the argument "home" is the registry of the provider o. If they are the same registry, wantAccepted also checks the node's
+// view and proof.
 func (n *network) wantAccepted(want bool, fx *fixture, p *person, home *fixture, o *org) {
 	n.t.Helper()
 	r := n.newResolver()

@@ -35,8 +35,7 @@ const (
 	spaceScrub     = 'y' // index 8 ‖ key: a key whose old values await the erasure scrub on this node
 )
 
-// replicated reports whether the rows of a space are replicated state. The other spaces are local to the
-// node.
+// The function replicated reports whether the rows of a key space are replicated state. The other spaces are local to the node.
 func replicated(space byte) bool { return space != spaceLocal && space != spaceScrub }
 
 // ref is the binary form of a record's identifier in keys: 2 bytes of country and 32 bytes of digest.
@@ -112,8 +111,8 @@ const (
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )
 
-// dueKey returns the key of a task that is due at t. The "what" argument is the kind of task. strand is set only for
-// dropDisclosure.
+// dueKey returns the key of a task that is due at t. The "what" argument is the kind of task. The "strand" argument is set only
+// for dropDisclosure.
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
 	k := binary.BigEndian.AppendUint64([]byte{spaceDue}, uint64(t))
 	k = append(append(k, what), r[:]...)

@@ -105,7 +105,7 @@ func loadKept(r reader, ref ref, d registry.Digest) (*keptRow, error) {
 	return row, nil
 }
 
-// strand returns the current record's disclosed strand with digest d, or nil.
+// The method strand returns the current record's disclosed strand with digest d, or nil.
 func (rec *record) strand(d registry.Digest) *strandRow {
 	if rec.digests == nil {
 		for i := range rec.Strands {

@@ -89,9 +89,9 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	return Result{Seq: timeline, Position: position}, nil
 }
 
-// unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. If the cluster
-// version was raised before BackfillMerkleTrees had finished, unsealed first adds the backlog to the trees in chunks, which can
-// take minutes.
+// The method unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. There is
+// a backlog if the cluster version was raised before BackfillMerkleTrees had finished. The method then first adds that backlog to
+// the trees in chunks, which can take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
@@ -142,8 +142,8 @@ func (s *Store) backfillFrom(cur *visibleState) (more bool, err error) {
 	return true, nil
 }
 
-// DryRunSeal does the work of a seal and discards the result. It detects a damaged file before the cluster commits a seal that
-// needs the file.
+// DryRunSeal does the work of a seal and discards the result. If that work needs a damaged file, the node thus finds out before
+// the cluster commits a real seal.
 func (s *Store) DryRunSeal() error {
 	cur := s.visible.Load()
 	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)

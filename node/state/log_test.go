@@ -24,7 +24,7 @@ import (
 // These tests cover the Merkle log and map that a store builds from its log entries. A seal is a log entry that holds the map's
 // root.
 
-// seal appends a seal to the log.
+// The method seal appends a seal to the log.
 func (fx *fixture) seal() Result {
 	fx.t.Helper()
 	return fx.mustSucceed(fx.submit(SealProposal(), nil, nil))

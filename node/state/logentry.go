@@ -40,7 +40,7 @@ type LogEntry struct {
 	Type     registry.EntryType
 	Subject  registry.SubjectKey
 	Seq      uint64
-	Time     registry.Millis // the registry time of the Raft entry, which is later for each new Raft entry
+	Time     registry.Millis // registry time of the Raft entry; it increases with each Raft entry
 	// Salt is nil for an erasure, a seal or a move's entry. It also becomes nil once the subject is erased.
 	Salt       *[32]byte
 	Commitment [32]byte    // SHA-256(salt ‖ compact JWS)
@@ -80,7 +80,7 @@ type objectRef struct {
 //	32     subject, or a seal's map root; only without flagOrganisation
 //	34+8   ref and seq of the signed object; only with flagOrganisation
 type logEntryRow struct {
-	// In entry, ID and Object are always empty. Subject is empty too if the "object" field is set.
+	// In this LogEntry, ID and Object are always empty. Subject is empty too if the "object" field is set.
 	entry  LogEntry
 	object *objectRef // set for an organisation or a policy
 }

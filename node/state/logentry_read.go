@@ -28,7 +28,7 @@ import (
 // The entries and their TimelineNumber are read from the same commit. Otherwise an entry could get the number of another
 // timeline, which has a different entry at the same position.
 func (s *Store) LogEntries(firstPosition uint64, limit int) ([]LogEntry, error) {
-	cur := s.visible.Load() // load this before taking the snapshot, so that the snapshot is at least as new
+	cur := s.visible.Load() // load cur before taking the snapshot, so that the snapshot is at least as new
 	if firstPosition >= cur.counters.NextPosition {
 		return nil, nil
 	}
@@ -146,7 +146,7 @@ func (j *logEntryRow) loadObject(r reader) error {
 	return nil
 }
 
-// notifier wakes readers that wait for new log entries or checkpoints. It signals by closing a channel and replacing it.
+// A notifier wakes readers that wait for new log entries or checkpoints. It signals by closing a channel and replacing it.
 type notifier struct {
 	mu      sync.Mutex
 	entries chan struct{} // closed when there is a new entry other than a seal

@@ -149,7 +149,7 @@ func commitmentOf(salt [32]byte, jws string) [32]byte {
 	return sum256(append(salt[:], jws...))
 }
 
-// History lists all operations of a record, including undone ones, and each earlier version can still be read.
+// RecordHistory lists all operations of a record, including undone ones, and each earlier version can still be read.
 func TestRecordHistoryAndEarlierVersionsAreReadable(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -16,8 +16,8 @@ import (
 )
 
 // A passport moves between countries in four steps. The holder submits a transfer to the old country. Once the transfer is final,
-// the old country closes the record. The holder submits an arrival, with proof of that closing, to the new country. Finally, the
-// holder reports the arrival to the old country, which later purges the passport's rows.
+// the old country closes the record. The holder then submits an arrival to the new country, with proof that the record was
+// closed. Finally, the holder reports the arrival to the old country, which later purges the passport's rows.
 
 const untilFinal = registry.DefaultRecoveryWindow + time.Minute
 
@@ -71,7 +71,7 @@ func (n *network) transferAndClose(p *person, from, to *fixture) {
 	n.advance(time.Second)
 }
 
-// move closes the record in the old country, and submits the arrival to the new one.
+// The method move closes the record in the old country, and submits the arrival to the new one.
 func (n *network) move(p *person, from, to *fixture, known ...registry.Disclosure) {
 	n.t.Helper()
 	n.transferAndClose(p, from, to)
@@ -86,8 +86,8 @@ func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	return from.submitAllPages(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
 
-// wantHome checks that the registry "home" serves the passport, and that all other registries return Misdirected. Pass nil for
-// home while the passport is between countries.
+// wantHome checks that the registry in the argument "home" serves the passport, and that all other registries return Misdirected.
+// While the passport is between countries, pass nil for that argument.
 func (n *network) wantHome(p *person, home *fixture) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -151,7 +151,7 @@ func TestMoveSurvivesCrashAtEachStep(t *testing.T) {
 	from.mustSucceed(from.acceptFrom(to, far, alice.id, public.Digest, true))
 	from.mustAccept(near, alice.id, private.Digest)
 
-	// crash rebuilds both countries from their Raft logs, and checks where the passport lives.
+	// The function crash rebuilds both countries from their Raft logs, and checks where the passport lives.
 	crash := func(home *fixture) {
 		t.Helper()
 		*from = *n.fork(from)
@@ -486,7 +486,8 @@ func moveFourTimes(t *testing.T, oneIn int) {
 }
 
 // A verifier checks each move in a history. Alice's and Bob's passports have both moved from xa to xb, and xb has closed them for
-// a move to xc. Entries 0 to 3 of each history are the create operation, the transfer, the closing and the arrival.
+// a move to xc. Entries 0 to 3 of each history are the create operation, the transfer, the entry with which xa closed the
+// passport, and the arrival in xb.
 func TestVerifyRefusesForgedMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, bob := n.xa.createPassport(), n.xa.createPassport()

@@ -123,7 +123,7 @@ func (a *applier) refoldFrom(r ref) error {
 }
 
 // foldName folds names at cluster versions 1 and 2. It folds only the case of the Latin, Greek and Cyrillic letters in European
-// names. The folded names are keys of the replicated state. foldName therefore avoids unicode.ToLower, with which two releases
+// names. It avoids unicode.ToLower, because the folded names are keys of the replicated state. With unicode.ToLower, two releases
 // that have different Unicode tables would fork the state.
 func foldName(name string) string { return strings.Map(foldRune, name) }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// deceptive contains a zero-width space.
+// The constant deceptive is a name that contains a zero-width space.
 const deceptive = "Pay\u200bPal"
 
 // orgWithUncheckedName signs a create operation for an organisation with an arbitrary name. Like a hostile client, it bypasses

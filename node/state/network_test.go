@@ -18,7 +18,7 @@ import (
 
 // This file has the fixture for tests with several countries.
 
-// network is the registries of three countries, xa, xb and xc, under one root zone.
+// A network consists of the registries of three countries, xa, xb and xc, under one root zone.
 type network struct {
 	t          *testing.T
 	xa, xb, xc *fixture
@@ -70,7 +70,7 @@ func (n *network) setZone(lines string) {
 	must(n.t, err)
 }
 
-// open opens an empty store whose root zone has the three countries.
+// The method open returns an empty store whose root zone has the three countries.
 func (n *network) open() *Store {
 	s := openMem(n.t, vfs.NewMem())
 	n.t.Cleanup(func() { _ = s.Close() })
@@ -97,7 +97,7 @@ func (n *network) fork(fx *fixture) *fixture {
 	return &forked
 }
 
-// advance advances the clock of each country, and runs the ticks that are due.
+// The method advance moves each country's clock forward, and runs the ticks that are due.
 func (n *network) advance(d time.Duration) {
 	for _, fx := range n.all() {
 		fx.now = fx.now.Add(d)
@@ -148,7 +148,8 @@ func (fx *fixture) submitAllPages(t CommandType, raw []byte) (Result, error) {
 	}
 }
 
-// acceptFrom submits an acceptance by a provider that is registered in home. A foreign provider attaches its bundle.
+// acceptFrom submits a provider's acceptance. The argument "home" is the provider's registry. A foreign provider attaches its
+// bundle.
 func (fx *fixture) acceptFrom(home *fixture, o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
 	if home == fx {
 		return fx.submitAcceptance(o, sub, d, accepted)

@@ -26,8 +26,8 @@ const (
 type Options struct {
 	FS vfs.FS // nil means the operating system's file system
 
-	// Zone looks up countries in the root zone, the signed list of all registries. Only Check uses it. If Zone is nil, Check
-	// rejects transfers and everything that comes from another country.
+	// Zone looks up countries in the root zone, the signed list of all registries. Only ValidateAndBuildProposal uses it. If Zone
+	// is nil, that method rejects transfers and everything that comes from another country.
 	Zone TrustFunc
 
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
@@ -93,7 +93,8 @@ const (
 // for each memtable that is flushed and not yet merged.
 const flushesPerCompaction = 4
 
-// pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
+// The method pebble returns the options for Pebble, which report disk errors to d. The caller must call Unref on the cache in
+// these options.
 func (o Options) pebble(d *pebbledisk.DiskMonitor) *pebble.Options {
 	p := &pebble.Options{
 		Cache:                       pebble.NewCache(o.CacheBytes),

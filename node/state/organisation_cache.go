@@ -23,19 +23,19 @@ type organisationCache [organisationSets][organisationWays]atomic.Pointer[organi
 
 func newOrganisationCache() *organisationCache { return new(organisationCache) }
 
-// organisation is an entry of the cache. Goroutines share it, so it is immutable. The exception is the "keys" field, which is
-// loaded lazily under its own lock.
+// An organisation value is an entry of the cache. Goroutines share it, so it is immutable. The exception is the "keys" field,
+// which is loaded lazily under its own lock.
 type organisation struct {
 	registry.ProviderView
 	ref ref
-	// record holds only the fields that searches compare. It is nil if there is no such organisation.
+	// This copy of the record holds only the fields that searches compare. It is nil if there is no such organisation.
 	record *registry.Record
 	loaded view.ChangeCounter // the version counter just before the record was read
 	keys   providerKeys
 }
 
-// provider returns the local or foreign provider with the given identifier. It adds the provider's version counter to st, which
-// lists the counters that the caller's response depends on.
+// The method provider returns the local or foreign provider with the given identifier. It adds the provider's version counter to
+// st, which lists the counters that the caller's response depends on.
 func (s *Store) provider(id registry.ID, st *view.ChangeStamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || id.Country() != policy.Country {
@@ -52,7 +52,7 @@ func (s *Store) provider(id registry.ID, st *view.ChangeStamp) (*organisation, e
 	return o, err
 }
 
-// organisation returns a local organisation from the cache, and loads it on a miss.
+// The method organisation returns a local organisation from the cache, and loads it on a miss.
 func (s *Store) organisation(ref ref) (*organisation, error) {
 	slot := slotOf(ref)
 	set := &s.orgs[slot%organisationSets]

@@ -68,7 +68,7 @@ func indexPrefix(by byte, value string) []byte {
 
 func indexKey(by byte, value string, r ref) []byte { return append(indexPrefix(by, value), r[:]...) }
 
-// index updates the indexes after an organisation's record has changed. The old record is nil for a new organisation.
+// The method index updates the indexes after an organisation's record has changed. The old record is nil for a new organisation.
 func (a *applier) index(r ref, old, updated *registry.Record) error {
 	if old == nil {
 		old = new(registry.Record)

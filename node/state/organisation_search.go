@@ -118,7 +118,7 @@ func (q *OrganisationQuery) prefix() []byte {
 	return indexPrefix(indexAll, "")
 }
 
-// selected returns the view of the organisation that an index key names, or nil if q does not select it.
+// The method selected returns the view of the organisation that an index key names, or nil if that organisation does not match q.
 func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Record, error) {
 	ref := ref(key[len(key)-len(ref{}):])
 
@@ -150,8 +150,8 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 	return v, nil
 }
 
-// selects reports whether an organisation matches all filters of q. The status argument says whether the organisation's record is
-// active or deactivated. orgStatus is the accreditation status, which is compared with q.Status.
+// The method selects reports whether an organisation matches all filters of q. The status argument says whether the
+// organisation's record is active or deactivated. orgStatus is the accreditation status, which is compared with q.Status.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active:

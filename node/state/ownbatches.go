@@ -41,9 +41,9 @@ func (s *Store) EncodeAndCacheBatch(b *Batch) ([]byte, error) {
 	return data, nil
 }
 
-// take removes and returns the cached batch for the given bytes, or returns nil. The second result is false if the bytes have
-// changed since they were encoded, for example because of faulty memory. The cached batch then differs from the batch that the
-// other nodes apply.
+// The method take removes and returns the cached batch for the given bytes, or returns nil. The second result is false if the
+// bytes have changed since they were encoded, for example because of faulty memory. The cached batch then differs from the batch
+// that the other nodes apply.
 func (o *ownBatches) take(data []byte) (b *Batch, intact bool) {
 	own := o.remove(data)
 	return own.batch, own.batch != nil && own.sum == crc32.ChecksumIEEE(data)

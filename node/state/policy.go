@@ -37,7 +37,7 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	}
 
 	// The current policy does not authorise the signer. But the signer may be the registry's new operator, appointed in the root
-	// zone (the signed list of all registries). The leader then proposes a SuccessionCommand instead.
+	// zone (the signed list of all registries). If so, the leader proposes a SuccessionCommand instead of rejecting the policy.
 	if proposingNext && errors.Is(refusal, registry.Forbidden) {
 		successor, err := isSuccessor(in, p)
 		if err != nil {

@@ -103,7 +103,7 @@ func TestProviderLookupDoesNotLeakPrivateStrand(t *testing.T) {
 		o.url = "https://moved.example/"
 		fx.mustUpdate(&o.person, firstKey, o.orgRecord())
 
-		// cached returns the contents of the organisation cache slots that can hold the provider.
+		// The function cached returns the contents of the organisation cache slots that can hold the provider.
 		ref, _ := refOf(o.id)
 		set := &fx.store.orgs[slotOf(ref)%organisationSets]
 

@@ -29,7 +29,8 @@ type Publication struct {
 	// The parts that all proof bundles for this checkpoint share.
 	seal      proof.Seal
 	sealProof string
-	// subjects is the map as it was at the seal. It is nil if the node started with more than maxRewind entries after the seal.
+	// The field subjects holds the Merkle map as it was at the seal. It is nil if the log had more than maxRewind entries after
+	// the seal when the node started.
 	subjects *merkle.Map
 }
 
@@ -134,7 +135,7 @@ func (s *Store) loadPublications(into *visibleState) error {
 	for _, i := range into.timelines {
 		var row checkpointRow
 		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
-		// The checkpoint of the previous timeline, if there was one, becomes a former checkpoint.
+		// If the previous timeline had a checkpoint, move it to the list of earlier timelines' checkpoints.
 		into.endPublication()
 		if found && err == nil {
 			into.publication, err = parsePublication(row.Command)
@@ -181,7 +182,7 @@ func (cur *visibleState) endPublication() {
 	cur.publication = nil
 }
 
-// sealed reports whether the log's Merkle tree ends in a seal of the current timeline.
+// The method sealed reports whether the log's Merkle tree ends in a seal of the current timeline.
 func (cur *visibleState) sealed() bool {
 	_, timeline, ok := cur.lastLeaf.AsSeal()
 	return ok && timeline == cur.timelines.Current().Number
@@ -262,7 +263,7 @@ func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bo
 	}, true
 }
 
-// CheckRoot checks that the stored log, when it had the given size, had the given root and ended in a seal.
+// CheckRoot checks the first "size" leaves of the stored log. They must have the given root, and must end in a seal.
 //
 // The error wraps proof.ErrOtherRoot only if the stored log provably had a different root. A failed read or a damaged tile never
 // causes that error.

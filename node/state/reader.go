@@ -18,7 +18,8 @@ type reader interface {
 	view(key []byte, f func(value []byte) error) (found bool, err error)
 }
 
-// committed is a reader for committed rows. It reads the newest rows from a *pebble.DB, or fixed rows from a *pebble.Snapshot.
+// The type committed is a reader for committed rows. It reads the newest rows from a *pebble.DB, or fixed rows from a
+// *pebble.Snapshot.
 type committed struct{ pebble.Reader }
 
 func (c committed) view(key []byte, f func([]byte) error) (bool, error) {

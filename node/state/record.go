@@ -126,7 +126,7 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 	return l, nil
 }
 
-// record is a row of spaceRecord with its lineage decoded.
+// The type record is a row of spaceRecord with its lineage decoded.
 type record struct {
 	recordRow
 	ref     ref
@@ -169,7 +169,7 @@ func checkIssuedIn(id registry.ID, here registry.Country) error {
 	return registry.Home(nil).Check(id, here)
 }
 
-// check detects a damaged row: one without the parts that other code relies on.
+// The method check detects a damaged row: one that lacks parts on which other code relies.
 func (rec *record) check() error {
 	l := rec.lineage
 	switch {
@@ -185,7 +185,7 @@ func (rec *record) check() error {
 	return rec.Op.check()
 }
 
-// check detects a damaged row whose offsets lie outside its payload.
+// The method check detects a damaged row whose offsets lie outside its payload.
 func (o *operationRow) check() error {
 	from := o.Record[0]
 	to := o.Record[1]
@@ -218,7 +218,7 @@ func newOperationRow(op *registry.Operation, position uint64, t registry.Millis)
 	return row
 }
 
-// operation parses the stored operation.
+// The method operation parses the stored operation.
 func (o *operationRow) operation() (*registry.Operation, error) {
 	op, err := registry.ParseStored(o.Message.Header, o.Message.Payload, o.Message.Signature)
 	if err != nil {

@@ -79,8 +79,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	a := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	b := fx.signOp(p, registry.Update, secondKey, noUndo, p.record())
 
-	// The operations "a" and "b" follow the same head, and both pass Check. They are applied in the order "a", "b", "a": the
-	// first succeeds, the second conflicts, and the third is a duplicate.
+	// The operations "a" and "b" follow the same head, and both pass ValidateAndBuildProposal. They are applied in the order "a",
+	// "b", "a": the first succeeds, the second conflicts, and the third is a duplicate.
 	var commands []Command
 	for _, op := range []*registry.Operation{a, b, a} {
 		c, known, err := fx.store.ValidateAndBuildProposal(op, fx.now)
@@ -108,8 +108,8 @@ func TestApplyRevalidatesCommands(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Check stores the head of the provider's record in the command. If that record changes before the command is applied, the
-// command is refused. The caller can then run Check again.
+// ValidateAndBuildProposal saves the head of the provider's record in the command. If that record changes before the command is
+// applied, the command is refused. The caller can then validate the request again.
 func TestApplyRejectsCommandIfProviderRecordHasChanged(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -127,7 +127,7 @@ func TestApplyRejectsCommandIfProviderRecordHasChanged(t *testing.T) {
 		t.Error("the refused acceptance was stored")
 	}
 
-	// After a new Check, the acceptance is applied. Submitting it again reports a duplicate.
+	// After a new validation, the acceptance is applied. Submitting it again reports a duplicate.
 	a := fx.signAcceptance(o, p.id, d.Digest, true)
 	first := fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(a, fx.now)))
 	again := fx.mustSucceed(fx.submit(fx.store.ValidateAndBuildProposal(a, fx.now)))

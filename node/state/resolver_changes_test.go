@@ -54,14 +54,14 @@ type customerRow struct {
 	watch  []string // nil if the row is dirty
 }
 
-// truth is the expected value of a record: what the registries had published at a given time.
+// A truth holds the expected value of a record: what the registries had published at a given time.
 type truth struct {
 	at     wire.Time
 	record string
 	whole  bool // the record is active, and no restore has lost any part of it
 }
 
-// work runs a few rounds of the company's loop, at random moments between the resolvers' polls.
+// The method work runs a few rounds of the company's loop, at random moments between the resolvers' polls.
 func (c *company) work() {
 	if c.second == nil {
 		c.second = resolver.New(c, resolver.Options{Now: c.clock, Follow: followedCountries})

@@ -125,8 +125,8 @@ func (h *followedHistory) runSteps() {
 	}
 }
 
-// check advances the clock past the refresh interval, publishes all logs and calls h.observe. Advancing the clock expires every
-// cached result that the resolver does not renew from the log.
+// The method check advances the clock past the refresh interval, publishes all logs and calls h.observe. Advancing the clock
+// expires every cached result that the resolver does not renew from the log.
 func (h *followedHistory) check() {
 	h.advance(resolver.DefaultRefresh)
 	for _, fx := range h.all() {
@@ -273,8 +273,8 @@ func (h *followedHistory) rename() {
 	h.setStatus(registry.OrgActive)
 }
 
-// revoke revokes a provider that the test never looks up directly, so that the resolver learns of its changes only from log
-// leaves.
+// The step "revoke" revokes a provider. The test never looks that provider up directly, so the resolver learns of its changes
+// only from log leaves.
 func (h *followedHistory) revoke() {
 	o := h.xa.createProvider("Doomed")
 	p := h.newHolder(o, h.providers[1])
@@ -323,7 +323,7 @@ func (h *followedHistory) changeTrust() {
 	h.allExpire = true
 }
 
-// restore restores xa from a backup, which loses a withdrawal that both resolvers have verified.
+// The step "restore" rolls xa back to a backup. That loses a withdrawal that both resolvers have verified.
 func (h *followedHistory) restore() {
 	p := h.newHolder(h.providers...)
 	h.check()

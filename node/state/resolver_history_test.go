@@ -82,14 +82,15 @@ func (h *rememberedHistory) newHolder() *mobileHolder {
 	return p
 }
 
-// change replaces a passport's grant key and its strand.
+// The method change replaces a passport's grant key and its strand.
 func (h *rememberedHistory) change(p *mobileHolder) {
 	p.grantKey = testkit.Key()
 	strand := h.xa.newStrand("s"+strconv.FormatUint(p.seq, 10), h.provider.id)
 	h.home(p).mustUpdate(p.person, secondKey, p.record(strand.Digest), strand)
 }
 
-// check lets all cached results expire. It then compares the results of the long-lived resolver with those of a new resolver.
+// The method check lets all cached results expire. It then compares the results of the long-lived resolver with those of a new
+// resolver.
 func (h *rememberedHistory) check() {
 	h.t.Helper()
 	h.advance(resolver.DefaultRefresh)
@@ -108,7 +109,8 @@ func (h *rememberedHistory) check() {
 	}
 }
 
-// answer looks up id and describes the outcome. It increases *entries by the number of entries that the lookup fetched.
+// The method answer looks up id and describes the outcome. It increases *entries by the number of entries that the lookup
+// fetched.
 func (h *rememberedHistory) answer(r *resolver.Resolver, id registry.ID, entries *int) string {
 	h.entries = 0
 	found, err := r.Resolve(h.t.Context(), string(id))
@@ -198,8 +200,8 @@ func (h *rememberedHistory) lengthenWindow() {
 	}
 }
 
-// restore restores xa from a backup. The backup lacks a change that the resolver has already verified. The passport's history
-// then grows past its former length. Finally, the holder repairs the passport with the strongest key.
+// The step "restore" rolls xa back to a backup. The backup lacks a change that the resolver has already verified. The passport's
+// history then grows past its former length. Finally, the holder repairs the passport with the strongest key.
 func (h *rememberedHistory) restore() {
 	p := h.newHolder()
 	h.check()

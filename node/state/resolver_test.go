@@ -44,7 +44,7 @@ func (n *network) setFailure(c registry.Country, kind resolver.Kind) { n.failure
 
 func (n *network) clearFailures() { n.failures.Clear() }
 
-// failure returns the failure injected for country c, or noError.
+// The method failure returns the kind of failure that was injected for country c, or noError.
 func (n *network) failure(c registry.Country) resolver.Kind {
 	kind, _ := n.failures.LoadOrStore(c, noError)
 	return kind.(resolver.Kind)
@@ -396,7 +396,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 	n.setFailure("xb", hasLeft)
 	n.resolve(n.newResolver(), far, noError)
 
-	// There is no search if xa is merely suspended.
+	// The resolver does not search the other countries if xa is merely suspended.
 	n.setFailure("xa", resolver.Suspended)
 	n.resolve(n.newResolver(), movedOut, resolver.Suspended)
 }

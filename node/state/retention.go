@@ -19,7 +19,7 @@ import (
 // Disclosures that only a base needs are stored in spaceDisclosure. For each of them, a task in spaceDue drops the disclosure at
 // its expiry. A later policy with a longer window does not by itself change these times.
 
-// retention computes when disclosures expire, as of one operation that is being applied.
+// The type retention computes when disclosures expire. Each value belongs to one operation that is being applied.
 type retention struct {
 	a       *applier
 	before  *record                       // the record before the operation
@@ -35,7 +35,7 @@ func (a *applier) newRetention(valid validatedOp) *retention {
 	}
 }
 
-// until returns the time at which disclosure d expires, or 0 if no undoable operation needs it.
+// The method until returns the time at which disclosure d expires, or 0 if no undoable operation needs it.
 func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 	for _, s := range slices.Backward(ret.next) { // search from the newest operation, because the newest match expires last
 		digests, err := ret.digests(s.Base)
@@ -50,8 +50,8 @@ func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 }
 
 // noLongerUndoable returns the operations that stop being undoable when the current operation is applied. There are three causes:
-// a recovery has undone them, their window has ended, or the holder has since signed an operation with the strongest key. That
-// key cannot be overruled.
+// a recovery has undone them, their window has ended, or the holder has since signed an operation with the strongest key. In the
+// last case, a recovery would have to undo that newer operation too, and no key can overrule the strongest one.
 func (ret *retention) noLongerUndoable() (ended []registry.EffectiveOperation) {
 	before := ret.before.lineage
 	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
@@ -63,7 +63,7 @@ func (ret *retention) noLongerUndoable() (ended []registry.EffectiveOperation) {
 	return ended
 }
 
-// digests returns the strand digests of the record version seq.
+// The method digests returns the strand digests of the record version seq.
 func (ret *retention) digests(seq uint64) ([]registry.Digest, error) {
 	if d, ok := ret.records[seq]; ok {
 		return d, nil
@@ -158,7 +158,7 @@ func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Di
 	return a.keep(next.ref, digest, kept)
 }
 
-// keep stores a disclosure that the current record does not refer to, and schedules its removal.
+// The method keep saves a disclosure that the current record does not refer to, and schedules its removal.
 func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	d := digest.Bytes()
 	if err := a.w.setRow(r.disclosure(d), row); err != nil {
@@ -168,10 +168,10 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	return a.w.set(dueKey(row.Until, dropDisclosure, r, d[:]), []byte{})
 }
 
-// drop finishes the removal of a disclosure whose row is gone: it queues the old bytes to be wiped from the files.
+// The method drop finishes the removal of a disclosure whose row is gone: it queues the old bytes to be wiped from the files.
 //
-// drop preserves the strand's acceptance state (Accepted). The provider's statements about a strand are numbered in the public
-// log, and the numbering must continue if the disclosure is sent again.
+// It preserves the strand's acceptance state (Accepted). The provider's statements about a strand are numbered in the public log,
+// and the numbering must continue if the disclosure is sent again.
 func (a *applier) drop(r ref, digest registry.Digest, s *strandRow) error {
 	d := digest.Bytes()
 	a.queueScrub(r.disclosure(d))

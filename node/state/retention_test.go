@@ -372,7 +372,7 @@ func TestSweepDropsOnlyExpiredDisclosures(t *testing.T) {
 	}
 }
 
-// disclosed returns the strand of v whose disclosure has this digest.
+// The helper disclosed returns the strand of v whose disclosure has this digest.
 func disclosed(v *view.Record, d registry.Digest) (*view.Strand, bool) {
 	i := slices.IndexFunc(v.Strands, func(s view.Strand) bool { return s.Digest == d })
 	if i < 0 {

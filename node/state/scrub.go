@@ -36,7 +36,8 @@ type scrubRow struct {
 type scrubPass struct {
 	scrubRow
 
-	// position is a key: all tables before it have been compacted. After a restart, the next step recomputes it from the tables.
+	// The field position holds a key, and all tables before that key have been compacted. After a restart, the next step
+	// recomputes the position from the tables.
 	position  []byte
 	compacted float64 // the fraction of table bytes that precede "position"
 }
@@ -142,7 +143,7 @@ func (s *Store) rewriteStep(ctx context.Context, pass scrubPass) error {
 	return s.savePass(pass)
 }
 
-// fenceStep ends the first phase by recording the newest sequence number as the fence. The pass ignores tables that hold only
+// fenceStep ends the first phase by saving Pebble's newest sequence number in pass.Fence. The pass ignores tables that hold only
 // later writes.
 func (s *Store) fenceStep(pass scrubPass) error {
 	if err := s.Flush(); err != nil {
@@ -189,7 +190,8 @@ func (s *Store) compactStep(ctx context.Context, pass scrubPass) error {
 	return s.savePass(pass)
 }
 
-// savePass stores the pass. It becomes durable with the next flush, and never before the writes that precede it.
+// savePass writes the progress of a pass to the database. The progress becomes durable with the next flush, and never before the
+// writes that precede it.
 func (s *Store) savePass(pass scrubPass) error {
 	value, err := encodeRow(&pass.scrubRow)
 	if err != nil {

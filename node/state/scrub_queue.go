@@ -40,8 +40,8 @@ func (s *Store) OldestQueuedErasure() (raftIndex uint64, erasedAt registry.Milli
 	return scrubIndex(it.Key()), erasedAt, nil
 }
 
-// DequeueErasures removes the erasures up to a Raft index from the queue, but none beyond ScrubStatus.ScrubbedIndex. It then
-// wipes the removed queue rows from the files, because they contain the erased keys.
+// DequeueErasures removes the erasures up to a Raft index from the queue. It never removes one beyond ScrubStatus.ScrubbedIndex.
+// It then wipes the removed queue rows from the files, because those rows contain the erased keys.
 func (s *Store) DequeueErasures(ctx context.Context, throughIndex uint64) error {
 	if err := s.scrub.stepping.Acquire(ctx, 1); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (s *Store) queuedKeys(after, through uint64, limit int) (keys [][]byte, rea
 	return slices.CompactFunc(keys, bytes.Equal), reached, it.Error()
 }
 
-// rewrite writes each key again with its current value, so that the next compaction removes the key's old versions. An old
+// The method rewrite sets each key to its current value again, so that the next compaction removes the key's old versions. An old
 // version can remain in an SSTable if a snapshot was open when the table was written. A compaction skips such a table unless
 // there is a newer write to merge into it.
 func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {

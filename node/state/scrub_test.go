@@ -32,7 +32,7 @@ func allQueuedKeys(s *Store) ([][]byte, error) {
 	return keys, err
 }
 
-// scale is the factor by which a scaledStore's tables and levels are smaller than a real store's.
+// The constant scale is the factor by which a scaledStore's tables and levels are smaller than a real store's.
 const scale = 1024
 
 // scaledStore is a store with scaled-down Pebble tables. A few megabytes of data then fill as many levels as a few gigabytes
@@ -51,7 +51,8 @@ func newScaledStore(t *testing.T, fs vfs.FS) *scaledStore {
 	return s
 }
 
-// open replaces the Pebble database of a new store by one on fs with scaled-down, uncompressed tables.
+// The method open replaces the Pebble database of a new store. The replacement is on fs, and has scaled-down, uncompressed
+// tables.
 func (s *scaledStore) open(fs vfs.FS) {
 	s.Store = openMem(s.t, vfs.NewMem())
 	must(s.t, s.db.Close())
@@ -76,7 +77,7 @@ func (s *scaledStore) open(fs vfs.FS) {
 	must(s.t, s.loadPass())
 }
 
-// write adds rows with random keys, and returns the keys.
+// The method write adds rows with random keys, and returns the keys.
 func (s *scaledStore) write(count int, text string) (keys [][]byte) {
 	for range count {
 		key := append([]byte{spaceOperation}, be64(s.rng.Uint64())...)

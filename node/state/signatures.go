@@ -64,8 +64,8 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	}
 	s.receiveAll(unchecked)
 
-	// An entry that was damaged after this node encoded it can stop all other nodes. In that case this node applies its cached,
-	// undamaged batch, so that the operator can use this node to recover the cluster.
+	// If an entry was damaged after this node encoded it, the entry can stop all other nodes. In that case this node applies its
+	// cached, undamaged batch, so that the operator can use this node to recover the cluster.
 	for i, own := range changed {
 		if own != nil && s.isFatalToApply(batches[i]) {
 			batches[i] = own

@@ -44,8 +44,8 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 	return spec
 }
 
-// parsed returns the command's signed object. It calls the replay function only if neither Store.ValidateAndBuildProposal nor decodeEntries has
-// already parsed the object.
+// The method parsed returns the command's signed object. It calls the replay function only if neither
+// Store.ValidateAndBuildProposal nor decodeEntries has already parsed the object.
 func (c *Command) parsed(replay func([]byte) (registry.Signed, error)) (registry.Signed, error) {
 	switch {
 	case c.received != nil:
@@ -67,8 +67,8 @@ func asSigned[T registry.Signed](parse func([]byte) (T, error)) func([]byte) (re
 	}
 }
 
-// inputs is everything that validation depends on. On the leader, its reader sees only committed rows. In ApplyBatch, the reader
-// also sees the uncommitted writes.
+// The type inputs holds everything that validation depends on. On the leader, its reader sees only committed rows. In ApplyBatch,
+// the reader also sees the uncommitted writes.
 type inputs struct {
 	reader
 	checkTimes
@@ -79,9 +79,9 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in Store.ValidateAndBuildProposal, and false in ApplyBatch. Some checks, such as those of names and of the signature, run
-	// only while proposing. ApplyBatch checks signatures separately (signatures.go). The leader pins the issuer's record, so the
-	// command is rejected if that record changes before the command is applied.
+	// The field proposing is true in Store.ValidateAndBuildProposal, and false in ApplyBatch. Some checks run only if it is true,
+	// such as the checks of names and of the signature. ApplyBatch checks signatures separately (signatures.go). The leader pins
+	// the issuer's record, so the command is rejected if that record changes before the command is applied.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing
 	timelineNumber uint64    // the current Timeline.Number; set only when proposing
@@ -91,7 +91,7 @@ type inputs struct {
 	proved  *provedProviders
 }
 
-// inputs returns the inputs for validating the current command.
+// The method inputs returns the inputs for validating the current command.
 func (a *applier) inputs() inputs {
 	return inputs{reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
 }

@@ -7,23 +7,24 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// snapshots tracks Pebble's open read snapshots. A snapshot may still be able to read erased data, and the erasure scrub must
-// wait until such snapshots are closed. Snapshots are counted in generations, and each call of awaitOpen starts a new generation.
+// The type snapshots tracks Pebble's open read snapshots. A snapshot may still be able to read erased data, and the erasure scrub
+// must wait until such snapshots are closed. Snapshots are counted in generations, and each call of awaitOpen starts a new
+// generation.
 type snapshots struct {
 	mu  sync.Mutex
 	gen *sync.WaitGroup // counts the open snapshots of the current generation (nil until the generation has one)
 
-	// ended is closed once all snapshots of the earlier generations have been closed. It is nil at first.
+	// This channel is closed once all snapshots of the earlier generations have been closed. It is nil at first.
 	ended chan struct{}
 }
 
-// snapshot is a Pebble snapshot that is counted in the generation gen.
+// The type snapshot wraps a Pebble snapshot, which is counted in the generation gen.
 type snapshot struct {
 	*pebble.Snapshot
 	gen *sync.WaitGroup
 }
 
-// snapshot opens a consistent view of all rows. Close it soon, because it blocks a scrub.
+// The method snapshot opens a consistent view of all rows. Close that view soon, because it blocks the erasure scrub.
 func (s *Store) snapshot() snapshot {
 	s.snaps.mu.Lock()
 	defer s.snaps.mu.Unlock()

@@ -76,8 +76,8 @@ func restrictedKeyError(key jws.Multikey, action string) error {
 		"sign with an unrestricted accreditation key", key, action)
 }
 
-// namedRecord looks up the operation op, with which a status statement identifies a version of an organisation. It returns the
-// operation's seq and the record in the operation. The record is nil if the operation contains none.
+// namedRecord looks up the operation op. A status statement uses op to identify a version of an organisation. namedRecord returns
+// the operation's seq, and the record that the operation contains, or nil if it contains none.
 func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Record, error) {
 	seq, found, err := findOperation(r, org, op)
 	if err != nil {

@@ -40,7 +40,7 @@ func (a *applier) erase(before, tombstone *record) error {
 	return a.w.setRow(tombstone.ref.key(), &tombstone.recordRow)
 }
 
-// schedule adds a task of the given kind for a record. The task becomes due once registry time is later than t.
+// The method schedule adds a task of the given kind for a record. The task becomes due once registry time is later than t.
 func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 	a.w.due(t)
 	return a.w.set(dueKey(t, what, of, nil), []byte{})
@@ -207,7 +207,7 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 	}
 }
 
-// due lowers firstDue to t, the time of a newly scheduled task.
+// The method due lowers firstDue to t, the time of a newly scheduled task.
 func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
 // dueBefore returns the keys of up to limit tasks that are due at the given time, in order. It also updates firstDue.

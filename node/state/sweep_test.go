@@ -18,7 +18,7 @@ import (
 
 // These tests cover the sweep, which deletes expired disclosures, a bounded number per Raft entry.
 
-// backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. The field "strand" holds the
+// A backlog is a deterministic fixture with more expired disclosures than one Raft entry can sweep. The field "strand" holds the
 // last disclosure in the sweep queue. Before the holder removed that strand, the provider accepted it, withdrew the acceptance,
 // and accepted it again.
 type backlog struct {

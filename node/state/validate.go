@@ -4,8 +4,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file validates operations, the signed changes of a record. Check (on the leader) and ApplyBatch run the same code with
-// different readers. An error that wraps no registry.Kind is a failure of the store, not a rejection.
+// This file validates operations, the signed changes of a record. ValidateAndBuildProposal (on the leader) and ApplyBatch run the
+// same code with different readers. An error that wraps no registry.Kind is a failure of the store, not a rejection.
 //
 // Operations are numbered by seq, and an operation's name is its hash. Package registry has the rules, and this file supplies the
 // stored data that the rules need. Most of that data is in the record's lineage, which summarises the record's history.
@@ -18,7 +18,7 @@ type validatedOp struct {
 
 // checkTimes are the two times that validation uses.
 type checkTimes struct {
-	// now is the time of the Raft entry. It is the leader's clock, adjusted so that it never goes backwards.
+	// The field now holds the time of the Raft entry. That is the leader's clock, adjusted so that it never goes backwards.
 	now   registry.Millis
 	clock registry.Millis // the leader's unadjusted clock, with which signing times (iat) are compared
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// ForEachRow calls visit with every replicated row of one snapshot, in key order. key and value are valid only during the call
-// of visit.
+// ForEachRow passes every replicated row of one snapshot to the visit callback, in key order. The key and the value are valid
+// only until the callback returns.
 func (s *Store) ForEachRow(ctx context.Context, visit func(key, value []byte) error) error {
 	snap := s.snapshot()
 	defer snap.close()

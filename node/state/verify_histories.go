@@ -60,7 +60,7 @@ type historyChecker struct {
 
 	published *Publication // the checkpoint from which c.trust was built
 	trust     *proof.Trust
-	known     map[merkle.Key]*proof.Subject // the policy and the providers; nil for a provider that does not verify
+	known     map[merkle.Key]*proof.Subject // the proved policy and providers; nil for a provider that does not verify
 
 	sealed   proof.Sealed
 	verifier *proof.Verifier // the verifier for the checkpoint in c.sealed
@@ -168,7 +168,8 @@ func (rec *record) hasSignedChanges() bool {
 	return slices.ContainsFunc(rec.Strands, func(s strandRow) bool { return s.Accepted != nil })
 }
 
-// count verifies a record if it has signed changes, and tallies the outcome in c.result. An error ends the whole check.
+// The method count verifies a record if it has signed changes, and tallies the outcome in c.result. An error ends the whole
+// check.
 func (c *historyChecker) count(ctx context.Context, rec *record) error {
 	if !rec.hasSignedChanges() {
 		return nil

@@ -53,7 +53,8 @@ const (
 	CheckpointCommand CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
 	ZoneCommand       CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 
-	// For the next three, the client sends a statement with Merkle proofs from another country, joined by proof.Attach.
+	// For the next three commands, the client sends a statement together with Merkle proofs from another country. proof.Attach
+	// joins the statement and the proofs.
 	ForeignAcceptanceCommand CommandType = 11 // Bytes: a foreignAcceptance
 	ArrivalCommand           CommandType = 12 // Bytes: an arrivalPage
 	DepartureCommand         CommandType = 13 // Bytes: a departure
@@ -68,7 +69,7 @@ func (t CommandType) String() string {
 	return fmt.Sprintf("command of type %d", uint8(t))
 }
 
-// commands has the spec of each type of command. DESIGN.md lists what else a new type of statement needs.
+// The commands table has the spec of each type of command. DESIGN.md lists what else a new type of statement needs.
 var commands = []commandSpec{
 	signedCommand(commandSpec{command: OperationCommand, name: "operation", clusterVersion: 1, typ: registry.TypOperation},
 		registry.ParseOperation, registry.ReplayOperation, validateOperation),
@@ -97,7 +98,7 @@ var commands = []commandSpec{
 		apply: (*applier).applySuccession, replay: asSigned(registry.ParseSignedPolicy)},
 }
 
-// addition is a field or value that signed objects may contain only from a certain cluster version on. A node with an older
+// An addition is a field or value that signed objects may contain only from a certain cluster version on. A node with an older
 // release cannot parse such an object, and would stop if the object were committed.
 type addition struct {
 	clusterVersion uint32
@@ -107,7 +108,7 @@ type addition struct {
 	in func(object any) bool
 }
 
-// additions lists the fields and values that were added after cluster version 1.
+// The additions table lists the fields and values that were added after cluster version 1.
 var additions = []addition{
 	{versionWithFederation, "a transfer", func(o any) bool {
 		op, ok := o.(*registry.Operation)
@@ -119,7 +120,8 @@ var additions = []addition{
 	{versionWithGrants, "localhost:PORT in record.domain or record.endpoints", inRecord((*registry.Record).OnLocalhost)},
 }
 
-// inRecord makes an addition.in function from a predicate on the record that an operation contains.
+// inRecord returns a function for the "in" field of an addition. That function applies the given predicate to the record that an
+// operation contains.
 func inRecord(has func(*registry.Record) bool) func(any) bool {
 	return func(o any) bool {
 		op, ok := o.(*registry.Operation)

@@ -33,7 +33,7 @@ func (s *Store) Record(id registry.ID) (*view.Record, error) {
 	return s.view(rec, stamp)
 }
 
-// stamp returns a ChangeStamp for a record and the policy. Call it before reading the record.
+// The method stamp returns a ChangeStamp for a record and the policy. Call it before reading the record.
 func (s *Store) stamp(r ref) view.ChangeStamp {
 	var st view.ChangeStamp
 	st.AddCounter(s.versions.read(policySlot))
@@ -45,7 +45,7 @@ func notFound(id registry.ID) error {
 	return registry.Errorf(registry.NotFound, "%s is not known here: this registry has no such record", id)
 }
 
-// view builds the view of the record's current version.
+// The method view builds the view of the record's current version.
 func (s *Store) view(rec *record, stamp view.ChangeStamp) (*view.Record, error) {
 	l := rec.lineage
 	v := &view.Record{

@@ -17,7 +17,7 @@ import (
 // therefore exceed the limit.
 const maxOverlay = 8 << 20
 
-// writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the buffered
+// A writer buffers the writes of one or more Raft entries in an in-memory overlay. Reads through the writer see the buffered
 // writes. Only ApplyBatch uses it.
 //
 // Each write also updates the state hash, which nodes compare to detect divergence. The state hash has two parts. The chain is a
@@ -25,7 +25,7 @@ const maxOverlay = 8 << 20
 type writer struct {
 	db   *bloomReader  // for point reads
 	scan pebble.Reader // for range scans
-	// rows is the overlay. It is grouped by key space (a key's first byte), so that scans are short.
+	// This map is the overlay. Its rows are grouped by key space (a key's first byte), so that scans are short.
 	rows   map[byte]map[string]*overlayRow
 	size   int // approximate size of the overlay in bytes
 	limit  int // the size that triggers a commit (maxOverlay, except in tests)
@@ -58,7 +58,7 @@ type overlayRow struct {
 	dirty bool
 }
 
-// row returns the overlay's entry for key. On a miss it reads the row from Pebble.
+// The method row returns the overlay's entry for key. On a miss, it reads the row from Pebble.
 func (w *writer) row(key []byte) (*overlayRow, error) {
 	space := w.rows[key[0]]
 	if o := space[string(key)]; o != nil {
@@ -97,7 +97,7 @@ func (w *writer) view(key []byte, f func([]byte) error) (bool, error) {
 	return true, f(o.value)
 }
 
-// set writes a row and updates the hashes. The caller must not use value afterwards.
+// The method set writes a row and updates the hashes. The caller must not use value afterwards.
 func (w *writer) set(key, value []byte) error {
 	o, err := w.row(key)
 	if err != nil {
@@ -107,8 +107,8 @@ func (w *writer) set(key, value []byte) error {
 	return nil
 }
 
-// add is like w.set, but does not read the old value, which makes creating a record 10% cheaper. Use it only for a key that
-// cannot exist yet, and explain why in a comment at the call site. If add overwrites a row, the old row's hash is never
+// The method add is like w.set, but does not read the old value. That makes creating a record 10% cheaper. Use it only for a key
+// that cannot exist yet, and explain why in a comment at the call site. If it overwrites a row, the old row's hash is never
 // subtracted, and the content hash is permanently wrong.
 func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]
@@ -129,7 +129,7 @@ func (w *writer) del(key []byte) error {
 	return nil
 }
 
-// write sets the value of o, the overlay's entry for key. A nil value deletes the row.
+// The method write sets the value of o, the overlay's entry for key. A nil value deletes the row.
 func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 	if replicated(key[0]) {
 		w.updateHashes(key, o.value, value)
@@ -223,8 +223,8 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	return keys, pebbledisk.WrapFileError(it.Error())
 }
 
-// commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the batch durable. Until
-// then, the Raft log holds the entries that produced the batch.
+// The method commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the batch
+// durable. Until then, the Raft log holds the entries that produced the batch.
 func (w *writer) commit(db *pebble.DB) error {
 	w.applied.Chain = w.chain
 	w.applied.Content = w.content.bytes()

@@ -103,8 +103,8 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	return Result{Seq: count, Position: position}, a.w.setRow(keyZones, new(count+1))
 }
 
-// zone adds the newest published version of the root zone to the bundle. The argument is the number of zone versions in the
-// published log.
+// The method zone adds the newest published version of the root zone to the bundle. The argument is the number of zone versions
+// in the published log.
 func (p *prover) zone(count uint64) error {
 	row, err := loadZone(p, count-1)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // subject's state: a Replay keeps it in memory, and an auditor on disk. Both use this code, so they report the same violations
 // with the same messages. Start reading at Checker.Add.
 
-// Subjects stores the map entry (merkle.Opening) and the SubjectState of each subject.
+// Subjects is the storage for each subject's map entry (merkle.Opening) and SubjectState.
 type Subjects interface {
 	// Edit returns pointers through which the caller can modify a subject's opening and state. The pointers are valid until the
 	// next call. For a new subject, the opening and the state are zero.
@@ -40,7 +40,7 @@ type Checker struct {
 
 	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
 	policy  []proof.Entry            // the policy that set c.window, if any
-	learned int                      // number of policy leaves up to and including the newest one whose contents are known
+	learned int                      // number of policy leaves, counted up to the newest one whose contents are known
 	window  time.Duration            // the recovery window, which no later policy may shorten
 }
 

@@ -28,7 +28,8 @@ const (
 	Rule    Claim = "rule"
 )
 
-// Evidence is data that a log has signed and that shows a violation of the rules. It proves nothing until Check accepts it.
+// Evidence shows that a log has violated the rules. It consists of data that the log has signed, and proves nothing until Check
+// accepts it.
 type Evidence struct {
 	Claim       Claim          `json:"claim"`
 	Checkpoints []string       `json:"checkpoints,omitempty"` // the smaller first

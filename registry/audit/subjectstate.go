@@ -50,7 +50,7 @@ func DecodeSubjectState(encoded [SubjectStateSize]byte) SubjectState {
 	}
 }
 
-// class is the kind of subject that a leaf type applies to.
+// A class is the kind of subject that a leaf type applies to.
 type class uint8
 
 const (

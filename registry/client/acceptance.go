@@ -31,7 +31,7 @@ type AcceptanceSender struct {
 	routes sync.Map // maps each pair of provider and registry to its *acceptanceRoute
 }
 
-// acceptanceRoute caches one provider's bundle, and allows only one upload of it at a time to one registry.
+// An acceptanceRoute caches one provider's bundle for one registry. It allows only one upload of that bundle at a time.
 type acceptanceRoute struct {
 	uploads atomic.Int64 // number of bundle uploads made while holding the "lock" field
 
@@ -82,7 +82,7 @@ func (s *AcceptanceSender) Submit(ctx context.Context, c *Client, provider regis
 	return result, err
 }
 
-// bundle returns recent pages of the provider's bundle. The caller holds r.lock.
+// The method bundle returns recent pages of the provider's bundle. The caller holds r.lock.
 func (r *acceptanceRoute) bundle(ctx context.Context, fetch FetchProviderBundle) ([]byte, error) {
 	if timeutil.Since(r.fetched) <= bundleLife {
 		return r.pages, nil

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// baseURLs holds the URLs of one registry's nodes. preferred is the index of the node that the next call tries first.
+// baseURLs holds the URLs of one registry's nodes. The "preferred" field is the index of the node that the next call tries first.
 type baseURLs struct {
 	urls      []string // without trailing slash
 	preferred atomic.Uint32
@@ -53,8 +53,8 @@ type failover struct {
 	broken int  // consecutive responses that failed midway, such as broken streams
 }
 
-// request sends r to the nodes in turn, using stall.TryNodesWithHedging, until one returns a definitive response from the
-// registry. That response may be an error.
+// The method request sends r to the nodes in turn, using stall.TryNodesWithHedging. It stops when a node returns a definitive
+// response from the registry. That response may be an error.
 func (t *failover) request(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
 	first := int(t.preferred.Load())
 	answers := make([]answer, len(t.urls))
@@ -87,9 +87,9 @@ func isNodeFailure(err error) bool {
 	return errors.Is(err, registry.Unavailable) || errors.Is(err, ErrNoRegistry)
 }
 
-// next switches to the next node after a response has failed midway, for example when a stream breaks. It reports whether the
-// caller should retry at once. The result is true until every node has failed midway. If concurrent calls fail on the same node,
-// they all switch to the same next node.
+// The method next switches to the next node after a response has failed midway, for example when a stream breaks. It reports
+// whether the caller should retry at once. The result is true until every node has failed midway. If concurrent calls fail on the
+// same node, they all switch to the same next node.
 func (t *failover) next(err error) (again bool) {
 	if !t.served || !isNodeFailure(err) {
 		return false

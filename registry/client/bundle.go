@@ -120,7 +120,7 @@ func (c *Client) bundles(ctx context.Context, path string, ids []registry.ID) (h
 	return head, parts, nil
 }
 
-// disclosing puts disclosures into the body of a bundle request. If they were in the URL, proxies would log them.
+// The method disclosing puts disclosures into the body of a bundle request. If they were in the URL, proxies would log them.
 func (r call) disclosing(all []registry.Disclosure) call {
 	var body wire.Disclosures
 	for _, d := range all {

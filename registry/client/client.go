@@ -72,10 +72,11 @@ type Client struct {
 	hops     int // number of referrals that were followed to reach this registry
 
 	description description
-	// outages tracks the retry windows of the countries that a resolver cannot reach (see Resolve).
+	// This tracker holds the retry windows of the countries that a resolver cannot reach (see Resolve).
 	outages *listretry.OutageTracker
 
-	// index is the highest Dcann-Index of this client's own writes, or nil if there are none. Reads send it as min_index.
+	// The field index holds the highest Dcann-Index of this client's own writes, or nil if there are none. The client sends it as
+	// min_index with each read.
 	index atomic.Pointer[wire.Cursor]
 }
 

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// description caches the registry's description: see Options.DescriptionAge.
+// The type description caches the registry's description of itself: see Options.DescriptionAge.
 type description struct {
-	// lock guards the other fields. It is held during a fetch, so that concurrent calls share that fetch.
+	// This lock guards the other fields. It is held during a fetch, so that concurrent calls share that fetch.
 	lock    chan struct{}
 	about   wire.Registry
 	expires time.Time

@@ -57,7 +57,7 @@ func (r Directory) Active(ctx context.Context, role registry.Role, maxOrganisati
 	return lists[best], errs[best]
 }
 
-// activeAt reads the list from one node, and calls alive after each page.
+// activeAt reads the list from one node, and calls the "alive" callback after each page.
 func (r Directory) activeAt(ctx context.Context, url string, role registry.Role, limit int,
 	alive func()) (all []DirectoryEntry, _ error) {
 	node, err := New(url, Options{Transport: r.Transport, Timeout: r.PageTimeout})

@@ -75,7 +75,7 @@ func (c *Client) Events(ctx context.Context, options Follow, onEvent func(wire.E
 	}
 }
 
-// reader is the state of one call of Events. Its After field is the Cursor of the last event that was read.
+// A reader holds the state of one call of Events. Its After field is the Cursor of the last event that was read.
 type reader struct {
 	Follow
 	client   *Client
@@ -88,7 +88,7 @@ type reader struct {
 	deadline time.Time     // when to give up, unless a live stream has begun
 }
 
-// read reads one stream to its end.
+// The method read consumes one stream to its end.
 func (r *reader) read(ctx context.Context) error {
 	path := wire.EventsPath
 	if r.Seals {
@@ -142,7 +142,7 @@ func (r *reader) event(line []byte) error {
 	return nil
 }
 
-// advance records that all events up to a Cursor were read. It resets the backoff and the retry deadline.
+// The method advance notes that all events up to a Cursor were read. It resets the backoff and the retry deadline.
 func (r *reader) advance(to wire.Cursor) {
 	r.After = to
 	r.pause = firstPause
@@ -202,5 +202,5 @@ func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	return last, parseErr == nil
 }
 
-// now is used only for backoff, deadlines and Retry-After dates. Nothing that is signed or stored depends on it.
+// The function now is used only for backoff, deadlines and Retry-After dates. Nothing that is signed or stored depends on it.
 func now() time.Time { return time.Now() }

@@ -178,7 +178,7 @@ func TestEachUnavailableNodeIsTriedOncePerRound(t *testing.T) {
 	})
 }
 
-// transport adapts a function to http.RoundTripper.
+// The type transport adapts a function to http.RoundTripper.
 type transport func(*http.Request) (*http.Response, error)
 
 func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }

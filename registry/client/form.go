@@ -14,7 +14,7 @@ import (
 // an HTML page, a redirect or an empty body. The client must not mistake such a response for success, a missing record or the end
 // of a list. It therefore relies only on responses in the registry's own format.
 
-// form lists substrings that identify the registry's response to a call. A genuine response contains at least one.
+// A form is a list of substrings that identify the registry's response to a call. A genuine response contains at least one.
 type form []string
 
 var (
@@ -39,8 +39,8 @@ func (r call) hasAcceptedType(res *http.Response) bool {
 	return wire.IsMediaType(res.Header.Get("Content-Type"), r.accept)
 }
 
-// succeeded reports whether a response claims success. Other responses go to Client.responseError. A DID resolution result is
-// accepted with any status, because it carries its own error.
+// The method succeeded reports whether a response claims success. Other responses go to Client.responseError. A DID resolution
+// result is accepted with any status, because it carries its own error.
 func (r call) succeeded(res *http.Response) bool {
 	return res.StatusCode/100 == 2 || r.accept == wire.TypeResolution && r.hasAcceptedType(res)
 }
@@ -53,7 +53,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	switch {
 	case r.limit == 0: // a stream can be empty, so the right headers are enough
 		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // a body of the wrong length counts as the registry's only if it is binary, not text
+	case r.accept == wire.TypeTile: // a body of the wrong length is attributed to the registry only if it is binary
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)

@@ -12,7 +12,7 @@ import (
 // This file loads the Merkle map at startup. Only the top of the map is kept in memory. The subtrees below the top are called
 // buckets, and the top is rebuilt from their stored hashes.
 
-// bucket is the name and the root hash of a small subtree at the bottom of the Merkle map.
+// A bucket holds the name and the root hash of a small subtree at the bottom of the Merkle map.
 type bucket struct {
 	name []byte
 	hash merkle.Hash

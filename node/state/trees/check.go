@@ -70,7 +70,7 @@ func checkPiece(r pebble.Reader, p merkle.TileSegment) error {
 	return nil
 }
 
-// cancelableRows wraps rows, so that Next fails once ctx has ended.
+// cancelableRows wraps a merkle.Rows iterator, so that Next fails once ctx has ended.
 type cancelableRows struct {
 	rows
 	ctx context.Context

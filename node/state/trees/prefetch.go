@@ -14,7 +14,8 @@ import (
 // a block from each Pebble level, which means waiting for the disk if the state is larger than memory. Each bucket is therefore
 // read only once, and buckets are read in parallel.
 
-// prefetch divides the buckets among up to maxReaders goroutines, with at least minBucketsPerReader buckets for each.
+// The function prefetch divides the buckets among up to maxReaders goroutines, with at least minBucketsPerReader buckets for
+// each.
 const (
 	maxReaders          = 32
 	minBucketsPerReader = 32
@@ -28,7 +29,7 @@ type keyedRow struct {
 	row merkle.Row
 }
 
-// prefetched holds the rows of some buckets in key order. It implements merkle.Rows, but only for those buckets.
+// The type prefetched holds the rows of some buckets in key order. It implements merkle.Rows, but only for those buckets.
 type prefetched struct {
 	rows []keyedRow
 	next int
@@ -82,7 +83,7 @@ func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
 	return found, rows.close()
 }
 
-// row returns the row of a subject, or nil if it has none.
+// The method row returns the row of a subject, or nil if the subject has none.
 func (p *prefetched) row(subject merkle.Key) merkle.Row {
 	i, found := p.search(subject)
 	if !found {

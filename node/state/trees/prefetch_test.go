@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Append prefetches the buckets of a large batch in parallel. The resulting root must equal that of a map built from
-// all rows.
+// AppendLeaves prefetches the buckets of a large batch in parallel. The resulting root must equal that of a map built from all
+// rows.
 func TestParallelPrefetchMatchesFullScan(t *testing.T) {
 	db := newFilledDB(t, 5000)
 	before, err := Load(db)

@@ -41,8 +41,8 @@ func (r TileReader) Tile(t merkle.Tile) ([]byte, error) {
 	return hashes, nil
 }
 
-// rows implements merkle.Rows. It iterates in key order over the Merkle map, which has one row for each subject, such as a
-// record.
+// The type rows implements merkle.Rows. It iterates in key order over the Merkle map, which has one row for each subject, such as
+// a record.
 type rows struct{ it *pebble.Iterator }
 
 func openRows(r pebble.Reader) (rows, error) {
@@ -58,7 +58,7 @@ func (r rows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 
 func (r rows) Next() (merkle.Key, merkle.Row, error) { return r.row(r.it.Next()) }
 
-// row returns the row at the iterator's position. ok is the result of the last seek or step.
+// The method row returns the row at the iterator's position. The argument ok is the result of the last seek or step.
 func (r rows) row(ok bool) (k merkle.Key, row merkle.Row, err error) {
 	if !ok {
 		return k, nil, r.it.Error()

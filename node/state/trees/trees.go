@@ -22,9 +22,9 @@ type Trees struct {
 	PublishedSize int64
 }
 
-// local is the first byte of every key in this package, and of the state's other node-local keys. The second byte tells them
-// apart: it is a capital letter only in this package's keys. Releases that predate the Merkle log leave all node-local rows out
-// of the state hash, so those releases can still run on a state that has this package's rows.
+// The constant local is the first byte of every key in this package. The state's other node-local keys begin with the same byte,
+// but only this package's keys have a capital letter as their second byte. Releases that predate the Merkle log leave all
+// node-local rows out of the state hash, so those releases can still run on a state that has this package's rows.
 const local = 'l'
 
 // The second byte of a key identifies the kind of row.
@@ -96,8 +96,8 @@ func (t Trees) AppendLeaves(r pebble.Reader, batch *pebble.Batch, leaves []merkl
 	return next, next.save(batch)
 }
 
-// AppendAndSeal is like Append, but then appends and returns a seal that covers all earlier leaves. The seal records the given
-// time (in Unix milliseconds) and the given timeline number. That number changes with each restore.
+// AppendAndSeal is like AppendLeaves, but then appends and returns a seal that covers all earlier leaves. The seal records the
+// given time (in Unix milliseconds) and the given timeline number. That number changes with each restore.
 func (t Trees) AppendAndSeal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, timelineNumber uint64, unixMillis int64) (Trees, merkle.Leaf, error) {
 	size := t.Log.Size() + int64(len(leaves)) + 1 // includes the seal, which does not change the map
 	next, err := t.add(r, b, leaves, size)
@@ -141,8 +141,8 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 	return t, err
 }
 
-// changes computes the new opening of each subject in bySubject, and adds the subject's row to b. Both bySubject and the result
-// are sorted by subject.
+// The method changes computes the new opening of each subject in bySubject, and adds the subject's row to b. Both bySubject and
+// the result are sorted by subject.
 func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.SubjectChange, error) {
 	changes := make([]merkle.SubjectChange, 0, len(bySubject))
 	for len(bySubject) > 0 {
@@ -203,7 +203,7 @@ func (t Trees) save(b *pebble.Batch) error {
 	return b.Set(keyHead, head, nil)
 }
 
-// bounds returns iterator options that cover all rows of one kind, such as spaceRow.
+// The function bounds returns iterator options that cover all rows of one kind, such as spaceRow.
 func bounds(space byte) *pebble.IterOptions {
 	return &pebble.IterOptions{LowerBound: []byte{local, space}, UpperBound: []byte{local, space + 1}}
 }
