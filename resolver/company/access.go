@@ -82,8 +82,8 @@ func (a *Access) Locations() (strandURLs []string) {
 	return strandURLs
 }
 
-// Classes returns the data classes of the strand at one of the Locations. If the gate does not report them, it returns
-// the grant's classes.
+// Classes returns the data classes of the strand at one of the Locations. If the gate does not report classes, Classes returns
+// those of the grant.
 func (a *Access) Classes(strandURL string) []string {
 	s := a.state.Load()
 	if classes := s.classes[s.paths[strandURL]]; classes != nil {
@@ -101,8 +101,8 @@ func (a *Access) Classes(strandURL string) []string {
 // signed the grant. The removal of the sign-in key takes effect when the resolver refreshes the passport.
 func (a *Access) BindToSigner() { a.signed.Store(a.Grant()) }
 
-// checkSigner enforces BindToSigner: it fails if the bound key was removed from the passport. It skips the lookup if that key
-// signed the grant in use, because the gate then checks the key itself.
+// checkSigner enforces BindToSigner: it looks up the passport, and fails if the bound key was removed. If the bound key signed
+// the grant in use, checkSigner skips the lookup, because the gate checks that key.
 func (a *Access) checkSigner(ctx context.Context, inUse *grant.Grant, fresh bool) error {
 	signed := a.signed.Load()
 	if signed == nil {
@@ -168,7 +168,8 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The holder may sign a successor right after removing the bound key, so bypass the cache if the grant has changed.
+	// If the grant has changed, bypass the cache. The holder may have removed the bound key just before signing the successor,
+	// and the cached passport would still list that key.
 	if err := a.checkSigner(ctx, conn.grant, conn.grant.Name != s.grant.Name); err != nil {
 		return nil, err
 	}

@@ -121,8 +121,8 @@ func unsent(r *http.Request, err error) error {
 	return err
 }
 
-// target returns the URL to request in place of u. u must be below a strand's current or former URL. The result is built from the
-// verified strand URL and a validated file name, so that no other part of u can send the token elsewhere.
+// target returns the URL to request in place of u, which must be below a strand's current or former URL. The result consists only
+// of the verified strand URL and a validated file name, so that no other part of u can send the token elsewhere.
 func (s *state) target(u *url.URL) (*url.URL, error) {
 	address := u.Scheme + "://" + u.Host + u.EscapedPath()
 	for location, path := range s.paths {

@@ -37,7 +37,7 @@ type connection struct {
 	grant   *grant.Grant
 	session *vault.Session
 	token   *oauth2.Token
-	renew   time.Time // when to renew the token, before the session would renew it itself
+	renew   time.Time // when to renew the token; earlier than the session's automatic renewal
 	usable  []string  // the grant's paths that the gate allows now
 
 	classes map[string][]string // path -> classes of data, if the gate reports them
@@ -142,8 +142,8 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 // errStillHonoured is the Cause of an Expired error for a grant that has expired, but for which the gate still issued a token.
 var errStillHonoured = errors.New("the gate has issued a token")
 
-// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. It takes the current time
-// from the proof of the company's own record. Without a fresh proof, it uses the local clock.
+// inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. The current time comes
+// from the proof of the company's own record. If that proof is not fresh, inForce uses the local clock.
 func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	now := time.Now()
 	self, err := c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true})
@@ -265,8 +265,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 	}
 }
 
-// successor connects to the grant that a gate has reported as a replacement. It checks that this new grant allows the same access
-// as the stored grant (old). The parameter "last" identifies the new grant's direct predecessor. That predecessor is either the
+// The method successor connects to the grant that a gate has reported as a replacement. It checks that this new grant allows the
+// same access as the stored grant (old). The parameter "last" identifies the new grant's direct predecessor, which is either the
 // stored grant or a later grant in the chain.
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, refusal *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(refusal.Provider))

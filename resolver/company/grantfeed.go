@@ -19,10 +19,10 @@ type News struct {
 	Receipts []Receipt    // oldest first, and verified in the same way as in Company.Receipts
 	Changed  []grant.Name // grants that allow "subscribe" and whose data has changed
 
-	// Origins links unseen, revoked grants to the company's stored grants. Suppose a holder moves to this provider, replaces an
-	// old grant with a new one, and revokes the new grant before the company has fetched it. A gate does not return revoked
-	// grants, so it sends an Origin, which names the old grant. An Origin is not signed by the holder. Trust it only if you also
-	// have the revocation's receipt, and the old vault no longer honours the old grant.
+	// Origins identifies the predecessors of revoked grants that the company has never seen. Suppose a holder moves to this
+	// provider, replaces an old grant with a new one, and revokes the new grant before the company has fetched it. A gate does
+	// not return revoked grants, so it sends an Origin, which names the old grant. An Origin is not signed by the holder. Trust
+	// it only if you also have the revocation's receipt, and the old vault no longer honours the old grant.
 	Origins []vault.Origin
 
 	// Next is the cursor for the next page. Store it in the same transaction as the results of processing this page.

@@ -38,7 +38,7 @@ func (c *Company) verifyAttestations(ctx context.Context, passport registry.ID, 
 	return nil
 }
 
-// accepted verifies the links of a newly accepted grant, and returns its Access.
+// The method accepted returns the Access for a new grant, after verifying the grant's identity links.
 func (c *Company) accepted(ctx context.Context, conn *connection, asked []grant.LinkAsk) (*Access, error) {
 	links, err := c.VerifyLinks(ctx, conn.grant, asked)
 	if err != nil {

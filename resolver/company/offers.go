@@ -20,7 +20,7 @@ import (
 const OfferEnded grant.Reason = "offer-ended"
 
 const (
-	offerGrace = time.Hour          // how long after an offer's expiry an acceptance may still arrive
+	offerGrace = time.Hour          // how long after an offer expires a grant for it may still arrive
 	offerLife  = 7 * 24 * time.Hour // validity of an offer that Publish signs
 	offerAge   = 24 * time.Hour     // age at which Offers re-signs an offer
 )

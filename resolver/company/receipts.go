@@ -188,7 +188,7 @@ func (c *Company) GiveUp(ctx context.Context, unwantedGrant *grant.Grant) (*gran
 	return nil, grant.Errorf(FalseSuccessor, "the gates name too many successors (replacement grants) of the grant %s", unwantedGrant.Name)
 }
 
-// revoke ends one grant at its vault, and returns its verified last receipt.
+// revoke asks the vault to end one grant, and returns the grant's last receipt after verifying it.
 func (c *Company) revoke(ctx context.Context, g *grant.Grant) (*grant.Receipt, error) {
 	var r *grant.Receipt
 	err := c.atGate(ctx, g.Aud, defaultTTL, func(d discovered) (err error) {

@@ -70,7 +70,8 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	return &f
 }
 
-// repeats remembers a signed line, and reports whether the same company has already signed that line in a file for this month.
+// The method "repeats" reports whether the same company has already signed this line in a file for this month. It also remembers
+// the line for later calls.
 func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 	key := signedLine{by, sha256.Sum256(line)}
 	seen := r.signed[key]

@@ -81,7 +81,7 @@ func TestOnlyOneReadWaitsForHungRegistry(t *testing.T) {
 		toRegistry := &silenceable{next: memnet.Transport()}
 		s := cachingScene(t, toRegistry)
 		a := s.newAccess()
-		time.Sleep(90 * time.Second) // the cached record expires in this time, but the token does not
+		time.Sleep(90 * time.Second) // long enough for the cached record to expire, but not the token
 		toRegistry.silent.Store(true)
 
 		began := time.Now()

@@ -73,7 +73,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, redirectQu
 	return c.accepted(ctx, conn, request.Links)
 }
 
-// checkAnswer checks that the wallet's response belongs to this request, and does not report an error or a denial.
+// checkAnswer fails if the wallet's response belongs to another request, or if the response reports an error or a denial.
 func checkAnswer(request *grant.Request, answer url.Values) error {
 	for _, name := range []string{"state", "error", "provider", "grant", "signin"} {
 		if len(answer[name]) > 1 {

@@ -135,7 +135,7 @@ func read(a *company.Access, location string) error {
 	return nil
 }
 
-// editResponses passes the gate's responses on one route through edit.
+// editResponses applies an edit function to the gate's responses on one route.
 func editResponses(v *gatetest.Vault, route string, edit func(status int, body []byte) (int, []byte)) {
 	v.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.Contains(r.URL.Path, route) {

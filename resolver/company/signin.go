@@ -119,7 +119,7 @@ func signerOf(statement *grant.SignIn, holder grant.Party) (jws.Multikey, error)
 }
 
 // coveringAccess returns an Access for the grant that a verified sign-in names, after checking that the grant covers the request.
-// epoch is the company's current epoch, which rises when the company is sold or merged.
+// Pass the company's current epoch, which rises when the company is sold or merged.
 func (c *Company) coveringAccess(ctx context.Context, ask grant.Ask, statement *grant.SignIn, epoch uint64) (*Access, error) {
 	conn, err := c.connect(ctx, statement.Provider, statement.Grant, nil, nil)
 	if errors.Is(err, grant.Replaced) {

@@ -60,7 +60,7 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 	if reason := voidedBy(self, g); reason != "" {
 		return Status{Ended, reason, g}, nil
 	}
-	now := self.Proof.AsOf.Millis().Time() // this time cannot be ahead of the registry's clock
+	now := self.Proof.AsOf.Millis().Time() // a proof's time is never ahead of the registry's clock
 
 	if err := c.checkOwnKey(ctx); err != nil {
 		return Status{}, err

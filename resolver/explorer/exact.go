@@ -22,8 +22,8 @@ var (
 	addressForm = regexp.MustCompile(`^(?:https?://)?((?:[\pL\pM\pN-]+\.)+[\pL\pM\pN-]+|localhost:[0-9]+)\.?(?:[/?#].*)?$`)
 )
 
-// exactQueries returns the LEI or domain queries for a search text, or nil if it looks like neither. A text that looks like a
-// domain may also be a name, such as "Booking.com".
+// exactQueries returns the queries for a search text that looks like an LEI or a domain, and nil for any other text. A text that
+// looks like a domain may also be a name, such as "Booking.com".
 func exactQueries(typed string) []wire.OrganisationQuery {
 	if lei := leiForm.FindStringSubmatch(strings.ToUpper(strings.Join(strings.Fields(typed), ""))); lei != nil {
 		return []wire.OrganisationQuery{{Status: registry.OrgActive, Limit: perPage, LEI: lei[1]}}

@@ -48,7 +48,8 @@ func readCheckpoint(ctx context.Context, node *client.Client, r resolver.Registr
 	return content, nil
 }
 
-// log shows a country's newest checkpoint, even if it lacks a witness quorum. The page then shows which cosigners are missing.
+// The method log shows a country's newest checkpoint, even if the checkpoint lacks a witness quorum. The page then shows which
+// cosigners are missing.
 func (e visit) log(ctx context.Context, c country) page {
 	if e.chargeRequest(c.Code) != nil {
 		return busy
@@ -81,7 +82,8 @@ const (
 	leavesPerTile = 256
 )
 
-// sample reads the timestamps of a fixed number of evenly spaced log entries, so its cost does not grow with the log.
+// sample returns the timestamps of evenly spaced log entries. It reads a fixed number of entries, so its cost does not grow with
+// the log.
 func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (points []point, err error) {
 	var leaves []merkle.Leaf
 	n := min(samples, c.Size)
@@ -103,14 +105,14 @@ func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (point
 	return points, nil
 }
 
-// chart plots the log's growth as a polyline in a 100 by 100 viewport.
+// chart is a plot of the log's growth, drawn as a polyline in a 100 by 100 viewport.
 type chart struct {
 	Line     string
 	From, To time.Time
 	Size     int64
 }
 
-// draw plots the points. It returns nil if there are fewer than two, or if they span no time.
+// draw returns a chart of the points. It returns nil if there are fewer than two points, or if they span no time.
 func draw(points []point) *chart {
 	if len(points) < 2 || !points[len(points)-1].time.After(points[0].time) {
 		return nil

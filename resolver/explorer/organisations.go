@@ -51,7 +51,7 @@ type lapsedRow struct {
 	Accreditation *orgStatus
 }
 
-// organisations shows the accredited organisations of one country.
+// The method organisations shows the accredited organisations of one country.
 func (e visit) organisations(ctx context.Context, c country, name, after string) page {
 	if e.chargeRequest(c.Code) != nil {
 		return busy
@@ -115,8 +115,8 @@ func (e visit) search(ctx context.Context, name string) page {
 	return p
 }
 
-// list queries a node for accredited organisations, and verifies each result. On error, the listing has only its country and name
-// set.
+// The method list asks a node for accredited organisations, and verifies each result. On error, only the country and name of the
+// returned listing are set.
 func (e visit) list(ctx context.Context, c country, q wire.OrganisationQuery) (listing, error) {
 	l := listing{country: c, Name: q.Name}
 	q.Status = registry.OrgActive
@@ -233,9 +233,9 @@ func (e visit) scanExact(ctx context.Context, node *client.Client, typed string)
 	return found, nil
 }
 
-// scan pages through a node's list until it has q.Limit organisations. Each page after the first counts against the visitor's
-// rate limit. scan stops early if the rate limit or scanTime is reached, or if a page after the first fails. It then returns the
-// partial result, and sets Next to the cursor at which to continue.
+// The method scan fetches pages of a node's list until it has q.Limit organisations. Each page after the first counts against the
+// visitor's rate limit. The scan stops early if the rate limit or scanTime is reached, or if a page after the first fails. The
+// result is then partial, and its Next field is the cursor at which to continue.
 func (e visit) scan(ctx context.Context, node *client.Client, q wire.OrganisationQuery) (found wire.OrganisationPage, _ error) {
 	limit, stop := context.WithTimeout(ctx, scanTime)
 	defer stop()

@@ -45,7 +45,7 @@ func (e *Explorer) unavailableMessage(ctx context.Context, c country) string {
 	return "We can't reach the registry of " + countryName(c.Code) + ". Try again later."
 }
 
-// find handles the search form, which accepts an identifier, or an organisation's name, domain or LEI.
+// The method find handles the search form. The form accepts an identifier, or an organisation's name, domain or LEI.
 func (e visit) find(ctx context.Context, typed, before string) page {
 	id, err := input.ParseID(firstID(typed))
 	if err == nil {

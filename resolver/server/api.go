@@ -253,15 +253,15 @@ func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error 
 	return nil
 }
 
-// query converts a lookup.Query into a resolver.Query. stamp may be nil. The query's Miss callback applies the client's rate
-// limit before the resolver contacts a registry.
+// The method query converts a lookup.Query into a resolver.Query. The stamp may be nil. The new query's Miss callback applies the
+// client's rate limit before the resolver contacts a registry.
 func (p *resolverRecords) query(r *http.Request, w lookup.Query, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.Version, Time: w.Time, Linearizable: w.Fresh, Hint: w.Hint, Stamp: stamp,
 		RecordOnly: w.KeysOnly, Miss: func(registry.Country) error { return p.miss(r, w.ID) }}
 }
 
-// withLimit adds to a timeout error's message which setting caused the timeout, and that setting's value. The parameter "began"
-// is the time at which the lookup started.
+// withLimit extends a timeout error's message with the name and value of the setting that caused the timeout. The parameter
+// "began" is the time at which the lookup started.
 func (p *resolverRecords) withLimit(err error, began time.Time) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok || cause.Of(e) != cause.Timeout {
@@ -291,7 +291,7 @@ func resolverRefusal(id registry.ID, err error) error {
 	return refusal
 }
 
-// miss counts a cache miss in the lookup of id against the client's rate limits. The error's kind is Quota.
+// The method miss charges the client's rate limits for one cache miss of the given identifier. The error's kind is Quota.
 func (p *resolverRecords) miss(r *http.Request, id registry.ID) error {
 	from := p.resources.Limits.Identify(r)
 	if p.misses == nil || from.Exempt {

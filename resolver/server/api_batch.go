@@ -78,7 +78,7 @@ func (p *resolverRecords) answerBatch(b *lookup.Batch, after *resolver.Cursor) e
 	return batch.writeTo(b.Out)
 }
 
-// start starts the goroutines that fetch the lines.
+// start launches the goroutines that fetch the lines.
 func (b *fetchedBatch) start(fetching *sync.WaitGroup) {
 	b.lines = make([]pendingLine, len(b.IDs))
 	byCountry := map[registry.Country][]int{} // indexes into b.IDs; invalid identifiers are listed under ""

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// bundle handles GET /v1/records/{did}/bundle at a resolver. A bundle is the proof of a record against its registry's
+// The method bundle handles GET /v1/records/{did}/bundle at a resolver. A bundle is the proof of a record against its registry's
 // transparency log. A long bundle has several pages. The resolver fetches and verifies all pages. Like a node, it then sends only
 // the requested page.
 //

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// changes handles GET /v1/changes, the change feed: a long poll for the changes in the logs of the followed countries.
+// The method changes handles GET /v1/changes, the change feed. A request is a long poll for changes in the logs of the followed
+// countries.
 func (p *resolverRecords) changes(c *echo.Context) error {
 	r := c.Request()
 	q, err := lookup.ParseQuery(r, wire.ParamAfter, wire.ParamWait)

@@ -29,7 +29,8 @@ type backgroundErrors struct {
 	failed, logged time.Time // when the last error occurred, and when one was last logged
 }
 
-// fail is pebble.EventListener.BackgroundError. It logs at most once a minute, and sleeps to slow Pebble's retries down.
+// The method fail is the callback for pebble.EventListener.BackgroundError. It logs at most once a minute, and sleeps to slow
+// Pebble's retries down.
 func (b *backgroundErrors) fail(err error) {
 	b.mu.Lock()
 	b.last = err

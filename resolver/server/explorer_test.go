@@ -84,7 +84,8 @@ func TestExplorerSendsSearchRequestsConcurrently(t *testing.T) {
 	expectPage(t, explore(resolverOf(t, r, node.URL), "record?id=shop.example"), "No results")
 }
 
-// Each node is so slow that the explorer hedges to the next node. It must still accept the first node's response.
+// Each node is so slow that the explorer also sends the request to the next node. The explorer must still accept the first node's
+// response.
 func TestExplorerSearchToleratesSlowRegistry(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()

@@ -41,7 +41,7 @@ type store struct {
 	db         *pebble.DB
 	now        func() time.Time
 	reserve    uint64                // Config.MinFree
-	locks      [1 << 14]sync.RWMutex // see lock
+	locks      [1 << 14]sync.RWMutex // see the method store.lock
 	syncing    atomic.Int64          // writes that wait for an fsync
 	faults     faults
 	background *backgroundErrors

@@ -202,7 +202,7 @@ func TestCacheSweepDetectsCorruptEntryCounts(t *testing.T) {
 	}
 }
 
-// overwrite damages the newest file of the store that matches a pattern.
+// The function overwrite corrupts one of the store's files: the newest one whose name matches the pattern.
 func overwrite(dir, pattern string, at int64) {
 	matches := rogue.Must(filepath.Glob(filepath.Join(dir, "records", pattern)))
 	f := rogue.Must(os.OpenFile(slices.Max(matches), os.O_WRONLY, 0))

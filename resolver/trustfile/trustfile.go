@@ -59,7 +59,7 @@ func read(path string, nodes NodeURLsFunc) (c content, _ error) {
 // Trust returns the parsed trust file. It returns the same pointer until the file changes.
 func (f *File) Trust() *proof.Trust { return f.watched.Value().signers }
 
-// Registry implements resolver.Trust. It requires that Open was called with a path and nodes.
+// Registry implements resolver.Trust. Call it only if Open was given both a path and a NodeURLsFunc.
 func (f *File) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	return f.watched.Value().pinned.Registry(ctx, country)
 }
@@ -76,7 +76,7 @@ type demanding struct {
 	current atomic.Pointer[combined]
 }
 
-// combined caches the result of resolver.Demanding for one version of the signers.
+// combined is the cached result of resolver.Demanding for one version of the signers.
 type combined struct {
 	resolver.Trust
 	signers *proof.Trust

@@ -91,7 +91,7 @@ func oldestFresh(now time.Time) wire.Time {
 	return wire.Time(registry.MillisOf(now.Add(lease - freshFor)))
 }
 
-// heartbeat reports the rows whose freshness has changed, and then renews the lease of the fresh ones.
+// The method heartbeat reports the rows whose freshness has changed, and then renews the lease of the fresh ones.
 func (w *Watch) heartbeat() error {
 	if !w.env.TableMode {
 		return nil

@@ -120,7 +120,8 @@ func (w *Watch) applyPage(p page) {
 	}
 }
 
-// covers returns the time up to which the change feed proves that a row is current, or 0 if the row must be polled.
+// The method "covers" returns the time up to which the change feed proves that a row is current. It returns 0 if the row must be
+// polled.
 func (f *feed) covers(r *row) wire.Time {
 	if !r.tracked {
 		return 0
@@ -166,8 +167,8 @@ func (r *row) want(p priority) {
 	r.tracked = false
 }
 
-// track records which tokens and countries a row's new result depends on, and when the row is next due. The parameter "began" is
-// the time at which the lookup started.
+// The method track records which tokens and countries a row's new result depends on, and when the row is next due. The parameter
+// "began" is the time at which the lookup started.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
 	// Tokens can be nil, for example if a provider's country is down. Keep the old tokens then, because they still reveal a

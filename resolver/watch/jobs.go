@@ -114,7 +114,7 @@ func (w *Watch) start(ctx context.Context, j *job) (err error) {
 	return nil
 }
 
-// finish reports and stores the results of a completed job.
+// The method finish reports the results of a completed job, and stores them.
 func (w *Watch) finish(j *job) error {
 	delete(w.jobs, j.priority)
 

@@ -41,7 +41,7 @@ type row struct {
 	// The row is tracked if its tokens cover every change since the last result, so that the feed will report each change.
 	tracked bool
 	asOf    wire.Time // the last result includes every change up to this time
-	due     wire.Time // once asOf passes this time, look the row up even if nothing has changed
+	due     wire.Time // look the row up once row.asOf passes this time, even if nothing has changed
 
 	reported uint64 // digest of the result last reported in table mode, or 0
 	fresh    bool   // the freshness last reported in table mode
@@ -73,7 +73,7 @@ func FingerprintFiles(paths []string) (fingerprint string) {
 	return fingerprint
 }
 
-// replace switches to a new version of the list. Newly listed rows get the given priority.
+// The method replace installs a new version of the list. Newly listed rows get the given priority.
 func (l *watchedList) replace(list IDList, first priority) {
 	known := make(map[registry.ID]*row, len(l.rows))
 	for _, r := range l.rows {

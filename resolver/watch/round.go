@@ -109,7 +109,7 @@ type failure struct {
 	text string
 }
 
-// outage classifies a failed lookup, so that equal failures are reported together.
+// outage is the class of a failed lookup. Failures of the same class are reported together.
 type outage struct {
 	kind  registry.Kind
 	cause cause.Cause

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// compress gzips content, without a file name or timestamp in the header.
+// compress returns the content in gzip format, without a file name or timestamp in the header.
 func compress(content []byte, level int) []byte {
 	var b bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&b, level) // the level is one of gzip's constants
@@ -18,7 +18,7 @@ func compress(content []byte, level int) []byte {
 	return b.Bytes()
 }
 
-// below returns a copy of files with dir prepended to each path.
+// The function "below" returns a copy of the files, with dir prepended to each path.
 func below(dir string, files []file) (moved []file) {
 	for _, f := range files {
 		f.path = dir + f.path

@@ -24,14 +24,14 @@ func output(c *exec.Cmd) (string, error) {
 	return string(printed), nil
 }
 
-// ask runs dcann with an empty environment, so that this machine's settings cannot affect its output.
+// The function ask runs dcann with an empty environment, so that this machine's settings cannot affect the output.
 func ask(program string, args ...string) (string, error) {
 	c := exec.Command(program, args...)
 	c.Env = []string{}
 	return output(c)
 }
 
-// identify sets the release's commit, time and version. An untagged commit gets a pseudo-version, which sorts by time.
+// The method identify sets the release's commit, time and version. An untagged commit gets a pseudo-version, which sorts by time.
 func (r *release) identify(repository string) error {
 	git := func(args ...string) (string, error) {
 		return output(exec.Command("git", append([]string{"-C", repository}, args...)...))

@@ -11,7 +11,7 @@ import (
 
 const docDir = "share/doc/dcann/"
 
-// copied lists the repository files that a release ships, as pairs of glob and destination. If a "*" in a glob matches a
+// This table lists the repository files that a release ships, as pairs of glob and destination. If a "*" in a glob matches a
 // subdirectory, the destination keeps that subdirectory.
 var copied = [][2]string{
 	{"README.md", docDir}, {"CHANGELOG.md", docDir}, {"LICENSE", docDir},

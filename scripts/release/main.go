@@ -131,7 +131,7 @@ func (r *release) writeWheel(version string) error {
 	return err
 }
 
-// describe builds dcann for this machine, and runs it to generate the man pages, shell completions and systemd units.
+// The method describe builds dcann for this machine, and runs it to generate the man pages, shell completions and systemd units.
 func (r *release) describe() error {
 	if host.os == "windows" {
 		return fmt.Errorf("the program for Windows knows no servers: make the release on Linux or macOS")
@@ -153,7 +153,7 @@ func (r *release) describe() error {
 	return err
 }
 
-// make writes all files of one target.
+// The method make writes all files of one target.
 func (r *release) make(t target) error {
 	path, err := r.build(t)
 	if err != nil {

@@ -134,7 +134,7 @@ func (r *release) manualPage(c command) []byte {
 	return page
 }
 
-// lines formats a help section as unfilled roff text, which keeps its line breaks. It removes the indentation.
+// The function lines formats a help section as unfilled roff text, which keeps its line breaks. The indentation is removed.
 func lines(section string) string {
 	return ".nf\n" + roff(strings.ReplaceAll("\n"+section, "\n  ", "\n")[1:]) + "\n.fi\n"
 }

@@ -78,7 +78,7 @@ func packageVersion(version string) string {
 	return strings.ReplaceAll(strings.Replace(strings.TrimPrefix(version, "v"), "-", "~", 1), "-", ".")
 }
 
-// stage writes the files and scripts to disk, where nfpm reads them, and lists them in info.
+// The method stage writes the files and scripts to disk, where nfpm reads them. It also lists them in the nfpm.Info.
 func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	dir, err := os.MkdirTemp(r.work, format)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 func TestVersionIsDerivedFromGitTags(t *testing.T) {
 	dir := t.TempDir()
 	steps := []struct{ git, want, inPackage string }{
-		// Without a commit there is no version, and identify must fail.
+		// Without a commit there is no version, and release.identify must fail.
 		{"init", "", ""},
 		{"commit --allow-empty -m first", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},
 		{"tag nightly", "v0.0.0-20260102030405-COMMIT", "0.0.0~20260102030405.COMMIT"},

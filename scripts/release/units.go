@@ -89,7 +89,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 	return units, nil
 }
 
-// packaged adapts a unit that dcann has printed, so that a Linux package can ship it. The changes are:
+// The function packaged adapts a unit that dcann has printed, so that a Linux package can ship it. The changes are:
 //   - The set-up steps in the unit's header are replaced, because the package performs them.
 //   - PrivateTmp is enabled. This is safe because no installed file is in a temporary directory.
 //   - No files are hidden from the server, because each server has its own user.

@@ -19,7 +19,7 @@ import (
 
 const module = "github.com/dcann/dcann/"
 
-// light lists the packages that third parties import. None of them may depend on a module in the "heavy" list.
+// The variable "light" lists the packages that third parties import. None of them may depend on a module in the "heavy" list.
 var (
 	light = []string{"registry/client", "registry/proof", "registry/wallet", "resolver", "resolver/company", "apps/gate"}
 	heavy = []string{
@@ -79,7 +79,7 @@ func (h importGraph) chainTo(name string, wanted func(string) bool, seen map[str
 	return nil
 }
 
-// below reports whether the named package is dir or is nested under it.
+// The function "below" reports whether the named package is dir or is nested under it.
 func below(name, dir string) bool { return strings.HasPrefix(name+"/", dir+"/") }
 
 func isHarness(name string) bool { return below(name, "scripts") }
@@ -170,7 +170,7 @@ func readPackages(t *testing.T, root string, wanted func(file string) bool) impo
 	return h
 }
 
-// add parses one file, and adds its imports to the package.
+// The method add parses one file, and adds its imports to the package.
 func (p *pkg) add(file string) error {
 	src, err := os.ReadFile(file)
 	if err != nil {

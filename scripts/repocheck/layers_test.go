@@ -15,7 +15,7 @@ type layer struct {
 	depth int // 0 for the top layer
 }
 
-// layers maps each path in the diagram of ARCHITECTURE.md to its layer.
+// The type layers maps each path in the diagram of ARCHITECTURE.md to its layer.
 type layers map[string]layer
 
 func readLayers(t *testing.T) layers {
@@ -123,7 +123,7 @@ func TestResolverDoesNotImportNodePackages(t *testing.T) {
 	}
 }
 
-// optional lists the directories of the applications, their commands and their client library.
+// The variable "optional" lists the directories of the applications, their commands and their client library.
 var optional = []string{"apps", "cmd/dcann/internal/apps", "cmd/example-shop", "resolver/company"}
 
 // The core must not import an application, even indirectly, so that a maintainer can read and change the registry on its own.

@@ -15,7 +15,7 @@ func (r routes) Handle(path string, handle func(http.ResponseWriter, *http.Reque
 	r[path] = handle
 }
 
-// get requests one of the page's files. header holds alternating header names and values.
+// The method get fetches one of the page's files. The variadic arguments are alternating header names and values.
 func (r routes) get(t *testing.T, name string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	request := httptest.NewRequest(http.MethodGet, URLPrefix+name, nil)

@@ -30,7 +30,8 @@ func NewRunner() *Runner {
 // Context returns a context that Close cancels.
 func (r *Runner) Context() context.Context { return r.life }
 
-// Go starts work on a goroutine. After Close, work runs on the caller's goroutine, with a cancelled context.
+// Go runs the given function on a new goroutine. After Close, the function runs on the caller's goroutine, with a cancelled
+// context.
 func (r *Runner) Go(work func(context.Context)) {
 	r.mu.Lock()
 	open := r.life.Err() == nil
@@ -108,7 +109,7 @@ func (f *Flight[T]) Start(r *Runner) *Flight[T] {
 // ErrUnfinished is returned by Wait if the caller's context ends first. The work continues.
 var ErrUnfinished = cause.Timeout.Errorf("the work has not finished in time")
 
-// Wait blocks until the flight ends, and returns its result. If ctx ends first, it returns ErrUnfinished.
+// Wait blocks until the flight ends, and returns the flight's result. If ctx ends first, Wait returns ErrUnfinished.
 func (f *Flight[T]) Wait(ctx context.Context) (zero T, _ error) {
 	f.waiting.Add(1)
 	defer f.waiting.Add(-1)

@@ -13,7 +13,7 @@ import (
 type LastChangeTable struct {
 	capacity int64
 
-	mu       sync.RWMutex // Add is the only writer, so it may read without the lock
+	mu       sync.RWMutex // AddRange is the only writer, so it may read without the lock
 	from, to int64
 	barrier  int64
 	changes  map[ShortKey]int64 // the log size just after the subject's last leaf

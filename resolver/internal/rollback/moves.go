@@ -111,8 +111,8 @@ func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 }
 
 // lacksStay reports whether this history lacks the passport's last stay in a source registry. If the source has purged its
-// history, lacksStay is true only if all stays in the source are missing. After a purge, the resolver's repair.Mark may come from
-// an earlier stay, and such a mark would accept a truncated history.
+// history, lacksStay is true only if all stays in the source are missing. A purge needs this narrower rule because the resolver's
+// repair.Mark may then come from an earlier stay. Such a mark would accept a truncated history.
 func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {

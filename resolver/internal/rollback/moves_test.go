@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Country xb serves a passport that left xa with 3 entries, before xa was restored. Since then, xa has closed the passport with 6
-// entries.
+// A passport had 3 entries when it moved from xa to xb, which now serves it. Country xa was then restored, and has since closed
+// the passport again, with 6 entries.
 func TestHistoriesMayDifferOnlyIfLostMoveWasRepeated(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := MoveHistory{Country: "xb", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
@@ -66,8 +66,8 @@ func TestLostMovesAreCountedAfterDestinationIsRestored(t *testing.T) {
 	}
 }
 
-// The source registry xa and the history that xb serves disagree on how xa closed the passport. Both closings belong to xa's
-// first timeline.
+// Country xb serves a history that disagrees with the source registry, xa, about the entry with which xa closed the passport.
+// Both versions of that entry belong to xa's first timeline.
 func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	shown := MoveHistory{Country: "xb", Openings: openings{"xa": {Count: 5}}, ClosedIn: map[registry.Country]uint64{"xa": 0},

@@ -37,7 +37,7 @@ func (b *budget) add(debt int) {
 	b.debt = max(0, b.debt+debt)
 }
 
-// earn credits the budget for one response.
+// The method earn credits the budget for one response.
 func (b *budget) earn() { b.add(-1) }
 
 // allowOne makes sure that the budget has a token.
@@ -47,14 +47,14 @@ func (b *budget) allowOne() {
 	b.debt = min(b.debt, (hedgeBurst-1)*responsesPerHedge)
 }
 
-// claim tracks the hedges of one request or one fetch against a budget. budget.mu guards its fields.
+// A claim tracks the hedges of one request or one fetch against a budget. Its fields are guarded by budget.mu.
 type claim struct {
 	budget *budget
 	hedges int
 	held   int // the debt charged for this claim's token; 0 if it took no token
 }
 
-// take reports whether a hedge may start. Only a claim's first hedge needs a token, so that a request that has started
+// The method take reports whether a hedge may start. Only a claim's first hedge needs a token, so that a request that has started
 // hedging can continue until it finds a healthy path. No token is needed if the original request is probably lost.
 func (c *claim) take(probablyLost bool) bool {
 	b := c.budget
@@ -78,8 +78,8 @@ func (c *claim) take(probablyLost bool) bool {
 	return true
 }
 
-// settle ends the claim, after all calls to take. The budget is charged only if the hedges were unnecessary, for
-// example because the original request succeeded first.
+// The method settle ends the claim. Call it after the last call to claim.take. The budget is charged only if the hedges were
+// unnecessary, for example because the original request succeeded first.
 func (c *claim) settle(needless bool) {
 	cost := 0
 	if needless {

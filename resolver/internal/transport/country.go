@@ -1,7 +1,7 @@
 // Package transport decides when and where a resolver sends its requests: node selection, hedging, stall detection, concurrency
 // limits, retries under a rate limit, and the circuit breaker. It does not inspect proofs, so its caller classifies each result.
 //
-// All state belongs to a Country, so that one country cannot slow down another. resolver/DESIGN.md explains the design.
+// All state belongs to a CountryState, so that one country cannot slow down another. resolver/DESIGN.md explains the design.
 package transport
 
 import (
@@ -27,7 +27,7 @@ type CountryState struct {
 	preferred string           // URL of the node to try first
 }
 
-// NewCountryState returns the initial transport state for a registry. now is the circuit breaker's clock.
+// NewCountryState returns the initial transport state for a registry. The parameter "now" is the circuit breaker's clock.
 func NewCountryState(now func() time.Time) *CountryState {
 	return &CountryState{Limits: newLimits(), Breaker: &Breaker{now: now}, nodes: map[string]*Node{}}
 }

@@ -27,7 +27,7 @@ type httpCall struct {
 	mu       sync.Mutex
 	progress progress
 
-	// These are set when run returns.
+	// These fields are set when httpCall.run returns.
 	response *http.Response
 	err      error
 	panicked any
@@ -59,7 +59,8 @@ func (t *httpCall) fail() {
 	t.progress.failed = true
 }
 
-// decides reports whether a finished call has a final response, so that the other calls for the same request can be cancelled.
+// The method "decides" reports whether a finished call has a final response. If it has, the other calls for the same request can
+// be cancelled.
 func (t *httpCall) decides() bool { return !t.status().failed }
 
 func (t *httpCall) run(ctx context.Context, r *http.Request) {
@@ -119,8 +120,9 @@ func isFinalRefusal(response *http.Response) bool {
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
 }
 
-// trace counts the steps of connection setup as progress of this request, but not as progress of the node. A hedge's DNS lookup
-// and TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process that hangs.
+// trace returns hooks that count the steps of connection setup as progress of this request, but not as progress of the node. A
+// hedge's DNS lookup and TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process
+// that hangs.
 func (t *httpCall) trace() *httptrace.ClientTrace {
 	connecting := func() {
 		t.advance(0)

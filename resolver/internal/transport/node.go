@@ -76,7 +76,7 @@ func (n *Node) flowsOf(kind Kind) []*flow {
 	return []*flow{&n.all}
 }
 
-// received records that a part of a response has arrived.
+// The method "received" records that a part of a response has arrived.
 func (n *Node) received(kind Kind) {
 	n.activity.Touch()
 
@@ -87,7 +87,7 @@ func (n *Node) received(kind Kind) {
 	}
 }
 
-// completed records a complete response. latency is its time to first byte.
+// The method "completed" records that a whole response has arrived. The latency is the response's time to first byte.
 func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
 	n.country.hedges.earn()
 	n.country.attempts.earn()

@@ -49,7 +49,7 @@ func isRefused(response *http.Response) bool {
 	return response != nil && response.StatusCode == http.StatusTooManyRequests
 }
 
-// refusal records a 429 response. retryAfter is 0 if it had no Retry-After.
+// refusal describes a 429 response. Its retryAfter field is 0 if the response had no Retry-After header.
 type refusal struct {
 	at         time.Time
 	retryAfter time.Duration

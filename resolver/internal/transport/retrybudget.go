@@ -92,7 +92,7 @@ func (b *retryBudget) wakeNewest() {
 	}
 }
 
-// take reports whether a waiting request gets a token now.
+// The method take reports whether a waiting request gets a token now.
 func (b *retryBudget) take(wake chan struct{}) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,7 +117,7 @@ func (b *retryBudget) noteRefusal() {
 	b.debt = max(0, b.debt)
 }
 
-// earn credits the budget for a successful response.
+// The method earn credits the budget for a successful response.
 func (b *retryBudget) earn() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -130,8 +130,8 @@ func (b *retryBudget) earn() {
 	}
 }
 
-// refund returns a token to the budget after a retry got no 429. Another request can then use the token. When a rate limit ends,
-// each round trip therefore releases more of the waiting requests.
+// The method refund puts a token back into the budget after a retry got no 429. Another request can then use the token. When a
+// rate limit ends, each round trip therefore releases more of the waiting requests.
 func (b *retryBudget) refund() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -44,7 +44,7 @@ func (c *CountryState) TryNodes(ctx context.Context, urls []string, firstIndex i
 	}
 
 	winnerIndex = stall.TryNodesHedgingIfAllowed(ctx, len(urls), firstIndex, try, mayHedge)
-	wonByChance := winnerIndex >= 0 && c.Node(urls[firstIndex]).isSlow(Ordinary) // among slow nodes, a hedge often wins
+	wonByChance := winnerIndex >= 0 && c.Node(urls[firstIndex]).isSlow(Ordinary) // among slow nodes, a hedge often wins by chance
 	hedges.settle(winnerIndex == firstIndex || wonByChance)
 	if winnerIndex >= 0 && outcomes[winnerIndex] == Succeeded {
 		c.prefer(urls[winnerIndex])
@@ -55,8 +55,8 @@ func (c *CountryState) TryNodes(ctx context.Context, urls []string, firstIndex i
 // hangsAfter is how long a node must be unresponsive to be considered failed, even if no other node is known to be faster.
 const hangsAfter = 10 * time.Second
 
-// hangs reports whether urls[i] has probably failed. If so, trying another node is a failover and needs no hedging budget. The
-// parameter "began" is the time at which the caller started waiting for the node.
+// The method "hangs" reports whether the node at urls[i] has probably failed. If so, trying another node is a failover and needs
+// no hedging budget. The parameter "began" is the time at which the caller started waiting for the node.
 func (c *CountryState) hangs(urls []string, i int, began time.Time) bool {
 	silent := min(c.Node(urls[i]).activity.IdleFor(), time.Since(began))
 	if silent >= hangsAfter || c.Node(urls[i]).hasTimedOut() {

@@ -12,8 +12,8 @@ import (
 // checkEvery is the polling interval for slow or waiting requests.
 const checkEvery = 100 * time.Millisecond
 
-// HedgingTransport is an http.RoundTripper for idempotent requests to one node. If a request stalls, it sends a duplicate (a
-// hedge) on another connection, and returns the first complete response. The original request keeps running, so no
+// HedgingTransport is an http.RoundTripper for idempotent requests to one node. If a request stalls, the transport sends a
+// duplicate (a hedge) on another connection, and returns the first complete response. The original request keeps running, so no
 // progress is lost on a slow link.
 type HedgingTransport struct {
 	Node *Node

@@ -140,8 +140,8 @@ func TestOutageIsNotReportedAsChange(t *testing.T) {
 func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "new", "state")
 
-	// run stores a status with Update, and returns the arguments of Update's callback as text. The arguments are the isFirst flag
-	// and the changes. The callback returns the given error.
+	// The function run stores a status with ReportAndSave. It returns, as text, the isFirst flag and the changes that
+	// ReportAndSave passes to its callback. That callback returns the given error.
 	run := func(status string, failure error) (reported string) {
 		s, err := Open(path)
 		if err != nil {

@@ -57,8 +57,8 @@ func (path SharedResultsFile) Save(observations []Observation) error {
 	})
 }
 
-// since is like Compare, but compares s.Facts with two earlier results. One comes from the list's own Store, and the other is
-// s.Shared. A difference from either result is a change, because we do not know which one the user saw last.
+// The method since is like Compare, but compares s.Facts with two earlier results. One comes from the list's own Store, and the
+// other is s.Shared. A difference from either result is a change, because we do not know which one the user saw last.
 func (s Observation) since(own Facts) (changes []Change, keep Facts) {
 	changes, keep = Compare(s.Shared, s.Facts)
 	if own == nil {

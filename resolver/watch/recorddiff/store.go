@@ -32,7 +32,7 @@ const version = 1
 // Open opens the state file at path, creating it if needed.
 func Open(path string) (*Store, error) { return open(path, time.Millisecond) }
 
-// open is like Open, but if another process has locked the file, it waits for up to the given duration.
+// The function open is like Open, but waits for up to the given duration if another process has locked the file.
 func open(path string, wait time.Duration) (*Store, error) {
 	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func open(path string, wait time.Duration) (*Store, error) {
 }
 
 // checkFormat fails if the file is not a state file, or if it has a newer format version. If the file is empty, checkFormat
-// initialises it. No other file is written to.
+// initialises it. It never writes to a file that is not empty.
 func checkFormat(db *bolt.DB) error {
 	tx, err := db.Begin(true)
 	if err != nil {

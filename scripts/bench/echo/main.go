@@ -32,7 +32,7 @@ type sample struct {
 	body   []byte
 }
 
-// hop lists the headers that net/http adds by itself, both in the node and in this program.
+// hop holds the names of the headers that net/http adds by itself, both in the node and in this program.
 var hop = []string{"Date", "Content-Length", "Connection", "Transfer-Encoding"}
 
 func main() {

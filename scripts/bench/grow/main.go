@@ -112,7 +112,8 @@ type writer struct {
 // perEntry is the number of creates per Raft entry. At about 1.6 KB each, they stay within state.MaxBatchBytes.
 const perEntry = 256
 
-// create applies these passports' create operations, followed by a seal. It prints the IDs that are in the sample.
+// The method create applies the operations that create these passports, followed by a seal. It prints the IDs that are in the
+// sample.
 func (w *writer) create(numbers []int) error {
 	out := bufio.NewWriter(os.Stdout)
 	done := 0

@@ -92,7 +92,7 @@ func (r *run) reportWrites(kind string, c measure.WriteCost) {
 // roundSize returns the number of writes in a round: few enough that a small registry stays small.
 func (r *run) roundSize() int { return min(maxRound, r.size/5+1) }
 
-// creates measures and reports the steady-state cost of creating a passport.
+// The method "creates" measures and reports the steady-state cost of creating a passport.
 func (r *run) creates() error {
 	steady, err := measure.RepeatUntilCostIsSteady(r.createSeries)
 	if err != nil {
@@ -129,8 +129,8 @@ func (r *run) createSeries() (total measure.WriteCost, err error) {
 	return total, nil
 }
 
-// changes measures the cost of replacing a key, for passports that are spread over the whole state. It runs a single round, after
-// the passports are created.
+// The method "changes" measures the cost of replacing a key, for passports that are spread over the whole state. It runs a single
+// round, after the passports are created.
 func (r *run) changes() error {
 	count := min(r.roundSize(), r.grown.Size)
 	distance := r.grown.Size / count
@@ -142,7 +142,7 @@ func (r *run) changes() error {
 	return nil
 }
 
-// lookups reports the maximum rate and the cost of lookups of random passports.
+// The method lookups reports the maximum rate and the cost of looking up random passports.
 func (r *run) lookups() error {
 	var rates, micros, allocated []float64
 	for range r.rounds {
@@ -177,7 +177,7 @@ func (r *run) lookupsBesideWrites() error {
 	return nil
 }
 
-// restarts kills a node that has writes to replay, and measures the time until it serves again.
+// The method restarts kills a node that has writes to replay, and measures the time until the node serves again.
 func (r *run) restarts() error {
 	var millis []float64
 	for range r.rounds {

@@ -30,8 +30,8 @@ func passInterval(stateBytes int64) time.Duration {
 	return min(time.Duration(stateBytes/bytesPerPeriod+1)*scrubEvery, eraseWithin/3)
 }
 
-// erasure reports how many bytes one pass of the erasure scrub writes, and the size of the pass's largest compaction. The node
-// runs the scrub without the usual pauses, which would last for hours.
+// The method erasure reports how many bytes one pass of the erasure scrub writes, and the size of the pass's largest compaction.
+// The node runs the scrub without the usual pauses, which would last for hours.
 func (r *run) erasure() error {
 	stateBytes, err := r.node.StateSizeOnDisk()
 	if err != nil {

@@ -29,7 +29,7 @@ func (r *run) singleWrites() error {
 	return nil
 }
 
-// growth reports how many bytes a change permanently adds to the state.
+// The method growth reports how many bytes a change permanently adds to the state.
 func (r *run) growth() error {
 	before, err := r.compactedBytes()
 	if err != nil {

@@ -40,7 +40,7 @@ func newChecker(log *slog.Logger, first func()) *checker {
 	return c
 }
 
-// take queues a passport's history for checking. Call it once the clients have finished with the passport.
+// The method take queues a passport's history for checking. Call it once the clients have finished with the passport.
 func (c *checker) take(s *history.PassportHistory) { c.queue <- s }
 
 // drain waits until all queued histories are checked. Do not call c.take afterwards.
@@ -68,7 +68,7 @@ func (c *checker) judge(s *history.PassportHistory) {
 	}
 }
 
-// add records a violation.
+// The method add records a violation.
 func (c *checker) add(v history.Violation) {
 	c.log.Error("violation", "kind", v.Kind, "id", v.ID, "detail", v.Detail)
 	c.mu.Lock()

@@ -26,7 +26,7 @@ type checkpoints struct {
 	seen map[string]bool
 }
 
-// collect polls one node's checkpoint twice a second until ctx is done. It accepts stale reads.
+// The method collect polls one node's checkpoint twice a second until ctx is done. It accepts stale reads.
 func (c *checkpoints) collect(ctx context.Context, url string) {
 	for ; ctx.Err() == nil; time.Sleep(500 * time.Millisecond) {
 		if text, err := probe.Get(ctx, direct, url+wire.PathCheckpoint+"?consistency=stale"); err == nil {

@@ -26,7 +26,7 @@ type pauses struct {
 	writes, proofs series
 }
 
-// series tracks the attempts of one kind, either writes or proofs.
+// A series tracks the attempts of one kind, either writes or proofs.
 type series struct {
 	newest  passport
 	last    time.Time // time of the last success
@@ -39,7 +39,7 @@ type passport struct {
 	sent time.Time
 }
 
-// run measures until ctx is done.
+// The method run measures the pauses until ctx is done.
 func (p *pauses) run(ctx context.Context) {
 	var both sync.WaitGroup
 	both.Go(func() { p.repeat(ctx, &p.writes, p.write) })

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
-// report prints the summary.
+// The method report prints a summary of the run.
 func (t *trial) report() error {
 	violations, subjects, undecided := t.checker.found()
 	counts := t.load.Stats()
@@ -73,7 +73,7 @@ func (t *trial) report() error {
 	return nil
 }
 
-// judge fails the test if the run found a violation, or did too little work to be conclusive.
+// The method judge fails the test if the run found a violation, or did too little work to be conclusive.
 func (t *trial) judge() {
 	t.site.T.Helper()
 	violations, subjects, undecided := t.checker.found()
@@ -122,7 +122,7 @@ func outcomes(by map[string]int) string {
 // maxSavedHistories limits the number of histories that checker.keep writes to files.
 const maxSavedHistories = 10
 
-// keep writes the violations to files in dir, along with the histories of the affected passports.
+// The method keep saves the violations in files in dir, along with the histories of the affected passports.
 func (c *checker) keep(dir string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,14 +12,14 @@ import (
 	"time"
 )
 
-// watched counts leader changes.
+// The type watched counts how often the leader changes.
 type watched struct {
 	mu      sync.Mutex
 	term    uint64
 	changes int // a lower bound, because a leader may come and go between two polls
 }
 
-// watch polls for a new leader twice a second, and prints the progress every ten seconds.
+// The method watch polls for a new leader twice a second, and prints the progress every ten seconds.
 func (t *trial) watch(ctx context.Context) {
 	look := time.Tick(500 * time.Millisecond)
 	tell := time.Tick(10 * time.Second)

@@ -99,7 +99,7 @@ func (doc openAPI) get(value any) object {
 	return o
 }
 
-// at returns the value of a reference such as #/components/schemas/Problem.
+// The method "at" returns the value of a reference such as #/components/schemas/Problem.
 func (doc openAPI) at(ref string) any {
 	var value any = object(doc)
 	for _, name := range strings.Split(ref, "/")[1:] {

@@ -138,7 +138,7 @@ var (
 	variableUse = regexp.MustCompile(`\$\w+`)
 )
 
-// step does one step, and returns the first JSON value of its output.
+// The method step runs one line of a script, and returns the first JSON value of its output.
 func (u *scriptRunner) step(ctx context.Context, verb, rest string) (any, error) {
 	args := strings.Fields(os.Expand(rest, u.variable))
 	switch verb {
@@ -204,8 +204,8 @@ func (u *scriptRunner) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// request sends an HTTP request, and returns the response body. It fails unless the status is 200. args holds the URL. For POST,
-// args also holds the content type and the body.
+// The function request sends an HTTP request, and returns the response body. It fails unless the status is 200. The first element
+// of args is the URL. For POST, the content type and the body follow.
 func request(ctx context.Context, method string, args []string) (string, error) {
 	args = append(args, "", "")
 	r, err := http.NewRequestWithContext(ctx, method, args[0], strings.NewReader(args[2]))

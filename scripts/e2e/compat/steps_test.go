@@ -67,9 +67,9 @@ func (s *step) add(span string) {
 	s.terms = append(s.terms, term.FindAllString(strings.Join(words[length:], " "), -1)...)
 }
 
-// names reports whether the step mentions the item i. The step must write a command, route, metric or library between backquotes,
-// with nothing else between them. For a flag or a member, the step must contain the item's name, and also the item's owner or
-// parent.
+// The method "names" reports whether the step mentions the item i. The step must write a command, route, metric or library
+// between backquotes, with nothing else between them. For a flag or a member, the step must contain the item's name, and also the
+// item's owner or parent.
 func (s step) names(i item) bool {
 	if i.name == "" {
 		return containsAny(s.spans, ownerSpellings(i.owner))

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// operator runs the guide's commands on one engine, and records the passports that the registry has acknowledged.
+// An operator runs the guide's commands on one engine, and records the passports that the registry has acknowledged.
 type operator struct {
 	t      *testing.T // the current job's subtest
 	engine engine
@@ -52,7 +52,7 @@ func parsePage(text string, e engine) map[string]string {
 	return sections
 }
 
-// on returns the shell command that runs dcann in a node's backup container.
+// The method "on" returns the shell command that runs dcann in a node's backup container.
 func (o *operator) on(node, arguments string) string {
 	return fmt.Sprintf(o.engine.nodeCommand, node) + arguments
 }
@@ -69,7 +69,7 @@ func (o *operator) commandsOf(title string) string {
 	return commands
 }
 
-// follow runs the commands under a heading, and returns their standard output.
+// The method follow runs the commands under a heading, and returns their standard output.
 func (o *operator) follow(title string) string {
 	o.t.Helper()
 	return o.shell(o.commandsOf(title))

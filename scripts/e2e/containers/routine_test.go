@@ -90,7 +90,8 @@ func (o *operator) wantNodesUpgraded() {
 	}
 }
 
-// status waits until the cluster is healthy and has no warning. It returns the cluster's status as the leader reports it.
+// The method status waits until the cluster is healthy and has no warning. It returns the cluster's status as the leader reports
+// it.
 func (o *operator) status() (status wire.Overview) {
 	o.t.Helper()
 	output := o.shell(`until status=$(` + o.on("node-0", "cluster status --check -o json") + `); do sleep 2; done; echo "$status"`)

@@ -107,7 +107,7 @@ func (o *operator) startTraffic() (stop func()) {
 	}
 }
 
-// repeat makes about five requests a second until ctx ends.
+// The method repeat sends about five requests a second until ctx ends.
 func (o *operator) repeat(ctx context.Context, kind string, request func() error) {
 	count := 0
 	var slowest time.Duration

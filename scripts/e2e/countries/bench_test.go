@@ -90,8 +90,8 @@ func (n *network) tenCountries(passports int) []registry.ID {
 // singles is how many passports the benchmark resolves individually with a cold cache.
 const singles = 300
 
-// fill creates count passports, and assigns them to the ten countries in turn. Only the first singles+wire.MaxResolve passports
-// get a provider's acceptance for their strands.
+// The method fill creates the given number of passports, and assigns them to the ten countries in turn. Only the first
+// singles+wire.MaxResolve passports get a provider's acceptance for their strands.
 func (n *network) fill(count int) []registry.ID {
 	ids := make([]registry.ID, count)
 	n.RunInParallel(10, func(k int) {
@@ -121,7 +121,7 @@ func (n *network) fill(count int) []registry.ID {
 	return ids
 }
 
-// timed resolves one DID, which may have a query string, and returns the latency in milliseconds.
+// The method timed resolves one DID, which may have a query string, and returns the latency in milliseconds.
 func (n *network) timed(at *process, did registry.ID) float64 {
 	began := time.Now()
 	_, err := probe.ReadOKBody(direct.Get(at.url() + wire.PathIdentifiers + string(did)))
@@ -141,7 +141,7 @@ func (n *network) batch(at *process, ids []registry.ID) time.Duration {
 	return time.Since(began).Round(time.Millisecond)
 }
 
-// rate measures lookups per second. It uses wrk, which leaves most of the CPU time to the server.
+// The method rate measures lookups per second. It uses the program "wrk", which leaves most of the CPU time to the server.
 func (n *network) rate(at *process, ids []registry.ID, d time.Duration) float64 {
 	list := rogue.Must(wire.Encode(ids))
 	n.Must(os.WriteFile(n.Path("wrk.lua"), fmt.Appendf(nil, `local all, i = {%s}, 0

@@ -54,8 +54,8 @@ func (a *attack) count(what string) {
 	a.counts[what]++
 }
 
-// refusal counts a failed request. A failure that no fault excuses makes the test fail. The test still runs to its end, so that
-// the report shows the total number of failures.
+// The method refusal counts a failed request. A failure that no fault excuses makes the test fail. The test still runs to its
+// end, so that the report shows the total number of failures.
 func (a *attack) refusal(what string, excused bool, asked time.Time, detail any) {
 	a.Must(nil) // stop if the run has already failed, because every request would fail too
 	if excused {
@@ -110,7 +110,7 @@ func chaos(n *network, length time.Duration, seed uint64) {
 
 func (n *network) all(parts ...func()) { n.RunInParallel(len(parts), func(i int) { parts[i]() }) }
 
-// found starts all registries, their cosigners and the resolvers.
+// The method found starts all registries, their cosigners and the resolvers.
 func (a *attack) found() {
 	flags := map[*country]string{a.liar.of: a.liar.endpoints()}
 	for _, c := range a.countries[:3] {
@@ -156,8 +156,8 @@ func (a *attack) report() {
 	}
 }
 
-// live updates a passport every few seconds. If the "moves" argument is true, it also moves the passport to another country about
-// three times per run.
+// The method live updates a passport every few seconds. If the "moves" argument is true, the passport also moves to another
+// country about three times per run.
 func (a *attack) live(p *person, moves bool) {
 	pause := max(8*time.Second, a.length/400) // stay within the operation quota
 	for moved := 0; !a.over.Load(); a.Sleep(rand.N(pause)) {

@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// events runs rounds until the run's time is up. Each round plays all events in random order. The first round is always
-// completed, and it is the only round in which a country leaves.
+// The method events plays rounds until the run's time is up. Each round has all events, in random order. The first round is
+// always completed, and it is the only round in which a country leaves.
 func (a *attack) events(dice *rand.Rand) {
 	defer a.over.Store(true)
 	some := func(of int) *country { return a.countries[dice.IntN(of)] }
@@ -62,7 +62,7 @@ func (a *attack) events(dice *rand.Rand) {
 	}
 }
 
-// recovers waits until country c publishes a checkpoint, and the resolver serves verified responses for it.
+// The method recovers waits until country c publishes a checkpoint, and the resolver serves verified responses for that country.
 func (a *attack) recovers(c *country) {
 	a.until("a checkpoint of "+string(c.code), func() error {
 		_, err := c.client.SubjectBundle(a.Ctx, merkle.Key{}, true)
@@ -71,7 +71,8 @@ func (a *attack) recovers(c *country) {
 	a.shows(c.vault.id, c.vault.url)
 }
 
-// lasts sleeps for the duration of a fault. If c is not nil, it records that c is cut off from the resolver meanwhile.
+// The method lasts sleeps for the duration of a fault. If c is not nil, the method records that c is cut off from the resolver
+// meanwhile.
 func (a *attack) lasts(d time.Duration, c *country) {
 	if c != nil {
 		set := func(t time.Time) { a.mu.Lock(); a.cutOff[c.code] = t; a.mu.Unlock() }
@@ -106,9 +107,9 @@ func (a *attack) cut(whole *country, others []*process, victims ...*process) {
 	both(a.wires.Mend)
 }
 
-// lie makes the lying proxy serve altered bundles. It waits until the resolver has rejected them, calls the "caught" callback,
-// and then stops the proxy's lies. Finally it deletes any evidence at the resolvers and the gate, as their operators would. The
-// country can then lie again in a later event.
+// The method lie makes the lying proxy serve altered bundles. It waits until the resolver has rejected them, calls the "caught"
+// callback, and then stops the proxy's lies. Finally it deletes any evidence at the resolvers and the gate, as their operators
+// would. The country can then lie again in a later event.
 func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
 	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
 	a.liar.lie.Store(&lie)

@@ -83,8 +83,8 @@ type situation struct {
 	asked   time.Time
 }
 
-// has reports whether any of the given causes was active after the given time. An excuse counts only if it is global, or applies
-// to this passport or to one of the given countries.
+// The method "has" reports whether any of the given causes was active after the given time. An excuse counts only if it is
+// global, or applies to this passport or to one of the given countries.
 func (s situation) has(since time.Time, countries []registry.Country, causes ...cause) bool {
 	return slices.ContainsFunc(s.excuses, func(e excuse) bool {
 		held := e.until.IsZero() || e.until.Add(lastFetch).After(since)
@@ -113,8 +113,8 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// lately returns the time of the oldest failure that may still be in the resolver's cache. Pass the time of the last successful
-// proof. No cached failure is older than that proof, because a proof clears the cached failures.
+// The method "lately" returns the time of the oldest failure that may still be in the resolver's cache. Pass the time of the last
+// successful proof. No cached failure is older than that proof, because a proof clears the cached failures.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }

@@ -32,8 +32,8 @@ func (a answer) country() registry.Country {
 	return country
 }
 
-// judge checks a response against the operations that the holder signed. The "seen" argument is the highest seq in earlier
-// responses. cutOff is when the resolver lost contact with the country, or zero.
+// The method judge checks a response against the operations that the holder signed. The "seen" argument is the highest sequence
+// number in earlier responses. The cutOff argument is when the resolver lost contact with the country, or zero.
 func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
 	r := a.record
 	asOf := a.asOf()

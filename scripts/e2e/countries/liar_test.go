@@ -70,8 +70,8 @@ func hideChange(b *proof.Bundle) {
 	b.Record.Map[len(b.Record.Map)-1]++
 }
 
-// fork signs a second log of the current size, whose seal has a different map root. It returns a function for liar.lie that puts
-// this fork into every bundle.
+// The method fork signs a second log of the current size, whose seal has a different map root. It returns a function for liar.lie
+// that puts this second log into every bundle.
 func (n *network) fork(l *liar) func(*proof.Bundle) {
 	b, err := l.of.client.SubjectBundle(n.Ctx, merkle.Key{}, true)
 	n.Must(err)

@@ -21,7 +21,7 @@ const (
 	slowLookup = 2 * time.Second
 )
 
-// lookups queries each resolver for passports, bypassing its cache, and measures the outages.
+// The type lookups queries each resolver for passports, bypassing the resolver's cache, and measures the outages.
 type lookups struct {
 	*network
 	resolvers []*process
@@ -31,7 +31,7 @@ type lookups struct {
 	over      atomic.Bool
 }
 
-// watcher polls one resolver for one passport. It measures outages from its first result on.
+// A watcher polls one resolver for one passport. It starts to measure outages after its first result.
 type watcher struct {
 	resolver *process
 	person   *person
@@ -158,7 +158,7 @@ func (l *lookups) reset() {
 	}
 }
 
-// report describes the longest outage of each watched country, at any resolver, since the last call to l.reset.
+// report returns a description of each watched country's longest outage, at any resolver, since the last call to l.reset.
 func (l *lookups) report() string {
 	var parts []string
 	for _, p := range l.people {

@@ -85,7 +85,7 @@ func foundFederation(t *testing.T, n *network) *lifetime {
 	return f
 }
 
-// step runs a procedure, waits until lookups work, and reports the outage.
+// The method step runs a procedure, waits until lookups work, and reports the outage.
 func (f *lifetime) step(name string, procedure func()) {
 	f.lookups.reset()
 	procedure()
@@ -159,7 +159,7 @@ func (f *lifetime) await(url, text string) {
 	})
 }
 
-// entry generates a zone entry for the first country, as in the manual's "Your zone entry". It returns the file name.
+// The method entry generates a zone entry for the first country, as in the manual's "Your zone entry". It returns the file name.
 func (f *lifetime) entry(flags string) string {
 	f.entries++
 	file := fmt.Sprintf("entry-%d.json", f.entries)

@@ -131,7 +131,8 @@ func (a *attack) newCustomer(p *person) *customer {
 	return c
 }
 
-// serve calls a.trade for all customers concurrently, and keeps the company's copy of the root zone up to date meanwhile.
+// The method serve runs a.trade for all customers concurrently, and keeps the company's copy of the root zone up to date
+// meanwhile.
 func (a *attack) serve(customers []*customer) {
 	zone, err := federation.NewFollower(federation.Config{Root: rogue.Must(os.ReadFile(a.Path("zone/1.root.json"))),
 		Sources: []string{a.Path("zone")}, Dir: federation.Dir(a.Path("shop-zone")), Now: time.Now})
@@ -144,7 +145,7 @@ func (a *attack) serve(customers []*customer) {
 	})
 }
 
-// trade has a customer repeatedly issue and revoke a grant. The company reads before and after each revocation.
+// The method trade makes a customer issue and revoke a grant repeatedly. The company reads before and after each revocation.
 func (a *attack) trade(c *customer, zone *federation.Follower) {
 	for !a.over.Load() {
 		now := time.Now().Unix()
@@ -160,8 +161,8 @@ func (a *attack) trade(c *customer, zone *federation.Follower) {
 	}
 }
 
-// use reads under a grant for a while, and then revokes the grant. It returns an error only if the company cannot get access at
-// the start. Each call creates a new resolver, which holds no evidence of earlier forks.
+// The method use lets the company read under a grant for a while, and then revokes the grant. It returns an error only if the
+// company cannot get access at the start. Each call creates a new resolver, which holds no evidence of earlier forks.
 func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) error {
 	r := resolver.New(zone, resolver.Options{MaxStale: time.Hour})
 	defer r.Close()
@@ -192,7 +193,8 @@ func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) err
 	return nil
 }
 
-// read reads the customer's file, and checks the result. The last argument says whether the gate has acknowledged the revocation.
+// The method read fetches the customer's file, and checks the result. The last argument says whether the gate has acknowledged
+// the revocation.
 func (a *attack) read(c *customer, access *company.Access, revoked bool) {
 	asked := time.Now()
 	got, err := fetchFile(a.Ctx, access)

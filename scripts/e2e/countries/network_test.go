@@ -66,7 +66,7 @@ func withNetwork(t testing.TB, netns bool, play func(*network)) {
 	})
 }
 
-// until retries the callback until it succeeds.
+// The method "until" retries the callback, and returns once the callback succeeds.
 func (n *network) until(what string, try func() error) {
 	if err := testkit.PollUntilOK(n.Ctx, 3*time.Minute, try); err != nil {
 		n.Must(fmt.Errorf("%s: %w", what, err))
@@ -85,7 +85,7 @@ func (n *network) add(name, format string, args ...any) *process {
 	return p
 }
 
-// cosigner adds a witness or an auditor, and returns KEY@URL.
+// The method cosigner adds a witness or an auditor, and returns KEY@URL.
 func (n *network) cosigner(command, owner string) string {
 	n.Run("key new --out %s.pem", owner)
 	key := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", owner)
@@ -140,12 +140,12 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	n.RunInParallel(len(n.countries), func(i int) { n.countries[i].vault = n.newVault(n.countries[i]) })
 }
 
-// addResolver adds a resolver with extra flags. name is also its data directory.
+// addResolver adds a resolver with extra flags. The resolver's name is also the name of its data directory.
 func (n *network) addResolver(name, flags string) *process {
 	return n.add(name, "resolver --data %s --min-free 32MiB --misses-per-second=-1 %s --listen", name, flags)
 }
 
-// decide has the board change the zone. The arguments are flags of "dcann zone propose".
+// The method decide makes the board change the zone. The arguments are flags of "dcann zone propose".
 func (n *network) decide(format string, args ...any) {
 	n.decisions++
 	file := fmt.Sprintf("decision-%d.json", n.decisions)
@@ -164,7 +164,7 @@ var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.
 // get sends a GET request, and returns the response and its body.
 func get(url string) (*http.Response, []byte, error) { return probe.ReadResponse(direct.Get(url)) }
 
-// shows waits until every resolver's response for the record contains all of texts.
+// The method shows waits until every resolver's response for the record contains all the given texts.
 func (n *network) shows(id registry.ID, texts ...string) {
 	for _, resolver := range n.resolvers() {
 		n.until(fmt.Sprintf("the %s shows %s with %q", resolver.Name, id, texts), func() error {

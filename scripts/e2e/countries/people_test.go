@@ -47,7 +47,7 @@ func (c *country) writing() string {
 	return " --retry 3m --proof-wait 0 --registry " + c.nodes[0].url()
 }
 
-// person has a passport with one strand.
+// A person has a passport with one strand.
 type person struct {
 	id     registry.ID
 	key    jws.PrivateKey
@@ -88,7 +88,7 @@ func (p *person) history() []signed {
 	return slices.Clone(p.signed)
 }
 
-// accept has the vault accept the strand. The last argument is the vault's country.
+// The method accept makes the vault accept the passport's strand. The last argument is the vault's country.
 func (n *network) accept(p *person, of *country) {
 	said := rogue.Must(registry.AcceptanceContent{Iss: p.vault.id, Sub: p.id, Strand: p.strand.Digest, Accepted: new(true),
 		Iat: time.Now().Unix()}.Sign(p.vault.sign, "sign")).Compact()

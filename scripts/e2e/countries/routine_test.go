@@ -51,7 +51,7 @@ func (a *attack) rotateProviders() {
 	a.rotateGate()
 }
 
-// amend has the board change a country's zone entry, and returns the new entry.
+// The method amend makes the board change a country's zone entry, and returns the new entry.
 func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federation.Country) {
 	file := string(c.code) + ".json"
 	a.Must(json.Unmarshal(rogue.Must(os.ReadFile(a.Path(file))), &entry))
@@ -187,8 +187,8 @@ func (a *attack) settleLeavers() {
 	a.shows(guest.id, guest.endpoint(), fmt.Sprintf(`/%s"`, fourth.code))
 }
 
-// leave suspends a country, moves two passports out, and marks the country as having left. A client with no cached state must
-// then still resolve both passports.
+// The method leave suspends a country, moves two passports out, and marks the country as having left. A client with no cached
+// state must then still resolve both passports.
 func (a *attack) leave(c *country) {
 	stays := a.leavers[0]
 	movers := a.leavers[1:]

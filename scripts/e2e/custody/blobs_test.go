@@ -18,7 +18,7 @@ import (
 
 // This file corrupts stored files behind a gate's back, on disk or in a bucket.
 
-// blobs gives direct access to the file contents that a gate stores on disk or in a bucket.
+// The interface blobs gives direct access to the file contents that a gate stores on disk or in a bucket.
 type blobs interface {
 	// The method "each" passes every blob to the callback. If the callback returns true, the returned bytes replace the blob.
 	// Returning nil and true deletes the blob.

@@ -50,7 +50,7 @@ var mutants = []mutant{
 	},
 }
 
-// patch inserts code after a line of a product source file.
+// A patch inserts code after a line of a product source file.
 type patch struct{ file, line, code string }
 
 func (m mutant) patch() patch { return patch{m.file, m.function, " return nil;"} }

@@ -35,7 +35,7 @@ func (s *strand) names() []string {
 	})
 }
 
-// add records an attempted write in the history of a file.
+// The method add records an attempted write in the history of a file.
 func (s *strand) add(name string, content digest, res result) {
 	if s.files[name] == nil {
 		s.files[name] = new(file)
@@ -49,8 +49,8 @@ func (s *strand) add(name string, content digest, res result) {
 	})
 }
 
-// act runs a command, and passes the result of each attempt to the callback. It normally retries until the command succeeds. It
-// makes only one attempt if a breakpoint is set, or if a move may have frozen the strand.
+// The method act runs a command, and passes the result of each attempt to the callback. It normally retries until the command
+// succeeds. It makes only one attempt if a breakpoint is set, or if a move may have frozen the strand.
 func (r *run) act(kind string, s *strand, record func(result), who, format string, args ...any) (res result) {
 	a := r.breakpoint
 	r.breakpoint = nil
@@ -100,7 +100,7 @@ const (
 
 func (r *run) anySize() int { return pick(r, []int{small, small, 20_000, large}) }
 
-// put stores a new file, or overwrites one.
+// The method put stores a new file, or overwrites one.
 func (r *run) put(s *strand) {
 	if names := s.names(); len(names) > 0 && r.coin() {
 		r.putAs(s, pick(r, names), r.anySize())
@@ -120,7 +120,7 @@ func (r *run) putAs(s *strand, name string, size int) {
 	r.act("put", s, func(res result) { s.add(name, content, res) }, r.device(), "vault put --yes %s/%s upload", s.name, name)
 }
 
-// append has a company add a file, if the strand has a live grant.
+// The method append makes a company add a file, if the strand has a live grant.
 func (r *run) append(s *strand) {
 	p := r.liveGrant(s)
 	if p == nil {

@@ -42,7 +42,7 @@ func (r *run) liveGrant(s *strand) *grantChain {
 	return pick(r, live)
 }
 
-// grant has a company request a grant, and the holder approve it. It returns nil if the approval fails.
+// The method grant makes a company request a grant, which the holder then approves. It returns nil if the approval fails.
 func (r *run) grant(s *strand) *grantChain {
 	c := r.companies[len(r.grants)%len(r.companies)]
 	link := r.do(c.name, "request --key %s-sign.pem --purpose ServicePersonalisation --class %s --action read,append --life P30D "+
@@ -65,7 +65,7 @@ func (r *run) grant(s *strand) *grantChain {
 // listed is a line of the output of "dcann grant list".
 type listed struct{ Name, Status, Grant string }
 
-// has reports whether the listed grant belongs to the chain.
+// The method "has" reports whether the listed grant belongs to the chain.
 func (p *grantChain) has(l listed) bool {
 	g, err := grant.Parse(l.Grant)
 	return err == nil && g.Nonce == p.nonce
@@ -142,7 +142,7 @@ func (r *run) expectRefused(p *grantChain, why reason) {
 	})
 }
 
-// read has a company read a file under a live grant, and checks the content.
+// The method read makes a company fetch a file under a live grant, and checks the content.
 func (r *run) read(p *grantChain) {
 	s := p.strand
 	names := slices.DeleteFunc(s.names(), func(name string) bool { return s.files[name].last().damaged })

@@ -98,14 +98,14 @@ func (f *file) judge(found digest) (*write, *failure) {
 	return &write{content: absent}, nil
 }
 
-// settle drops the writes after w, so that later audits expect the content that was just observed.
+// The method settle drops the writes after w, so that later audits expect the content that was just observed.
 func (f *file) settle(w *write) {
 	f.writes = f.writes[:slices.Index(f.writes, w)+1]
 	w.acked = w.acked || w.content != absent // an unacknowledged delete may be missing from the revocation journal
 }
 
-// excuse flags a rolled-back write as lost if the wallet has warned of lost writes in an overlapping time span. Deletes are never
-// excused, because the gate must replay them from its revocation journal.
+// The method excuse marks a rolled-back write as lost if the wallet has warned of lost writes in an overlapping time span.
+// Deletes are never excused, because the gate must replay them from its revocation journal.
 func (f *file) excuse(reported []span) {
 	for _, w := range f.writes {
 		w.lost = w.willRollBack && w.content != absent && slices.ContainsFunc(reported, func(s span) bool {

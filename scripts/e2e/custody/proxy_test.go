@@ -35,7 +35,7 @@ const (
 	answered moment = "before the answer arrives"
 )
 
-// breakpoint pauses one of a command's requests at a given moment, and calls onHit. The command's own progress triggers the
+// A breakpoint pauses one of a command's requests at a given moment, and calls onHit. The command's own progress triggers the
 // breakpoint, so no fault depends on the speed of the machine.
 type breakpoint struct {
 	wants  func(body []byte) bool // called for each mutating request, until it returns true
@@ -46,7 +46,8 @@ type breakpoint struct {
 	reached   chan func(*proc.Process)
 }
 
-// watch runs a command to completion, and calls a.onHit if the command reaches the breakpoint. It returns the command's log.
+// The method watch runs a command to completion, and calls a.onHit if the command reaches the breakpoint. It returns the
+// command's log.
 func (r *run) watch(cmd *exec.Cmd, a *breakpoint) string {
 	var reached chan func(*proc.Process)
 	if a != nil {

@@ -18,7 +18,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// run is the state of one test run with one binary. It belongs to one goroutine. A failure is a panic, which play recovers.
+// run is the state of one test run with one binary. It belongs to one goroutine. A failure causes a panic, from which the method
+// run.play recovers.
 type run struct {
 	t       *testing.T
 	site    *sitetest.Site // runs commands as the operator
@@ -69,7 +70,7 @@ func (r *run) logf(format string, args ...any) {
 	r.history = append(r.history, time.Now().UTC().Format("15:04:05.000  ")+longName.ReplaceAllString(line, "$1$2…"))
 }
 
-// count tallies a fault or an operation that has taken effect.
+// The method count records in r.tally that a fault or an operation has taken effect.
 func (r *run) count(kind string) { r.tally[kind]++ }
 
 // report returns the last warnings in each gate's server log, the run's history, and the failure.
@@ -99,7 +100,7 @@ func (res result) err() error {
 	return fmt.Errorf("exit code %d: %s", res.code, res.stderr)
 }
 
-// try runs a command once, with the wallet in the given directory. No argument may contain a space.
+// The method try runs a command once, with the wallet in the given directory. No argument may contain a space.
 func (r *run) try(who, format string, args ...any) result {
 	return r.tryWithBreakpoint(nil, who, format, args...)
 }
@@ -125,8 +126,8 @@ func (r *run) tryWithBreakpoint(a *breakpoint, who, format string, args ...any) 
 	return res
 }
 
-// do retries a command until it succeeds, and returns its output. Retries are needed because a gate briefly rejects requests
-// after a record changes, and after its store is rolled back.
+// The method do retries a command until it succeeds, and returns its output. Retries are needed because a gate briefly rejects
+// requests after a record changes, and after the gate's store is rolled back.
 func (r *run) do(who, format string, args ...any) string {
 	return strings.TrimSpace(r.retry(func() result { return r.try(who, format, args...) }).out)
 }

@@ -71,8 +71,8 @@ func (r *run) scenes() []scene {
 	return all
 }
 
-// play runs the scenarios whose names contain the given text, in an order that the seed determines, and then checks the final
-// state.
+// The method play runs the scenarios whose names contain the given text, in an order that the seed determines, and then checks
+// the final state.
 func (r *run) play(only string) (failed *failure) {
 	defer func() {
 		switch p := recover().(type) {

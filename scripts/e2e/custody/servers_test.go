@@ -51,7 +51,7 @@ func newRun(t *testing.T, program, bucket string) *run {
 	return &run{t: t, site: s, s3: bucket, random: rand.New(rand.NewPCG(*seed, 0)), tally: map[string]int{}}
 }
 
-// open starts the registry and the vaults, and creates the companies and the holder.
+// The method open starts the registry and the vaults, and creates the companies and the holder.
 func (r *run) open() {
 	r.site.StartDevNode()
 	r.do("operator", "policy next --key registry/accreditation.pem --per-hour 1000 --per-day 1000 --out policy.jwt") // moves use quota
@@ -103,7 +103,7 @@ func (r *run) newVault(name string, gates int, flags string) *vault {
 	return v
 }
 
-// startGates starts the gates of a vault that are down, and waits until all have compared their journals with the store.
+// startGates starts each of a vault's gates that is down, and waits until all have compared their journals with the store.
 func (r *run) startGates(v *vault) {
 	for _, g := range v.gates {
 		if !g.up {

@@ -30,7 +30,8 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// build puts the dcann binary into bin. It copies $DCANN if that is set, and otherwise builds this tree.
+// The function build puts the dcann binary into the directory "bin". It copies $DCANN if that variable is set, and otherwise
+// builds this tree.
 var build = sync.OnceValue(func() error {
 	path := filepath.Join(bin, "dcann")
 	if program := os.Getenv("DCANN"); program != "" {
@@ -52,7 +53,7 @@ func needTools(t *testing.T, names ...string) {
 	}
 }
 
-// try runs a command in a directory, and returns its output.
+// The function try runs a command in a directory, and returns its output.
 func try(dir string, args ...string) (string, error) {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir
@@ -82,7 +83,7 @@ func start(t *testing.T, cmd *exec.Cmd) {
 	t.Cleanup(watch.Wait)
 }
 
-// until repeats a step until it succeeds. It gives up at once if the test has failed.
+// The function "until" repeats a step, and returns once the step succeeds. It gives up at once if the test has failed.
 func until(t *testing.T, step func() error) {
 	t.Helper()
 	testkit.RetryUntilOKWithin(t, 3*time.Minute, func() error {

@@ -108,9 +108,9 @@ var (
 	status   = regexp.MustCompile(`^[1-5]\d\d$`)
 )
 
-// fits checks that the servers export every metric, label and label value that expr uses. It also checks the text that displays
-// the expression's result. Some label values are exported only after a failure. Such a value must be named in the metric's help
-// text, or in the gate's OpenAPI file (gateAPI).
+// The method fits checks that the servers export every metric, label and label value that expr uses. It also checks the labels in
+// the text that displays the expression's result. Some label values are exported only after a failure. Such a value must be named
+// in the metric's help text, or in the gate's OpenAPI file (gateAPI).
 func (p prometheus) fits(expr, text, gateAPI string) error {
 	has := map[string]bool{}
 
@@ -159,7 +159,7 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 	return nil
 }
 
-// variables substitutes values for the dashboard's variables.
+// This replacer substitutes values for the dashboard's variables.
 var variables = strings.NewReplacer("$job", "dcann.*", "$instance", ".*", "$__rate_interval", "1m")
 
 // A real Prometheus scrapes one server of each kind. The alert rules and the dashboard may use only metrics and labels that

@@ -11,8 +11,8 @@ import (
 
 const dataClass = "PurchasesAndSpendingHabit"
 
-// commands times "dcann resolve" and "dcann grant approve", alternating between two binaries. Each binary reuses its own wallet
-// directory.
+// The method commands measures the duration of "dcann resolve" and "dcann grant approve", alternating between two binaries. Each
+// binary reuses its own wallet directory.
 func (b *bench) commands() {
 	ids := b.country.CreatePassports(b.batchSize(), 2)
 	holders := []*distance.Site{b.Site("holder"), b.Site("other-holder")}

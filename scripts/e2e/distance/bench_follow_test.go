@@ -107,8 +107,8 @@ func (b *bench) fillCaches(companies ...company) {
 	}
 }
 
-// watch runs one round of "dcann watch". It returns the number of changed customers, and the traffic between resolver and
-// registry.
+// The method watch runs one round of "dcann watch". It returns the number of changed customers, and the traffic between resolver
+// and registry.
 func (b *bench) watch(c company) (changed int, megabytes float64) {
 	before := b.megabytes(c)
 	out, err := c.tryRound()

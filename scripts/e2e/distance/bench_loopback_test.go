@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/distance"
 )
 
-// costs has one value for each round.
+// The type costs holds measurements, with one value for each round.
 type costs struct {
 	micros []float64 // CPU time per passport, in µs
 	memory []float64 // the resolver's peak memory, in MiB

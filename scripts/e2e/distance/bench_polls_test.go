@@ -55,8 +55,8 @@ func (n *polledNode) publish() {
 	n.sizes = append(n.sizes, checkpoint.Size)
 }
 
-// measure publishes a checkpoint, and has each follower poll twice: once while behind, and once when up to date. Half of the
-// followers have also missed the previous checkpoint, because a busy log publishes two checkpoints per poll interval.
+// The method measure publishes a checkpoint, and makes each follower poll twice: once while behind, and once when up to date.
+// Half of the followers have also missed the previous checkpoint, because a busy log publishes two checkpoints per poll interval.
 func (n *polledNode) measure() {
 	n.publish()
 	last := len(n.sizes) - 1

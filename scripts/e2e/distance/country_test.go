@@ -40,7 +40,7 @@ type Country struct {
 // URL returns the address of the first node, for other sites.
 func (c *Country) URL() string { return c.Site.url(nodePort) }
 
-// found creates the root zone, starts all its servers, and waits until each country has published a provider's record.
+// The method found creates the root zone, starts all its servers, and waits until each country has published a provider's record.
 func (w *World) found() {
 	w.Countries = []*Country{w.newCountry("xa", w.config.Nodes), w.newCountry("xb", 1), w.newCountry("xc", 1)}
 

@@ -60,8 +60,8 @@ func TestUsersSucceedOverIntercontinentalLinks(t *testing.T) {
 	})
 }
 
-// play runs scenes in a world whose countries are under constant write load. The tests do not run in parallel, because the
-// servers have real deadlines and several worlds would overload two cores.
+// The function play runs scenes in a world whose countries are under constant write load. The tests do not run in parallel,
+// because the servers have real deadlines and several worlds would overload two cores.
 func play(t *testing.T, config Config, load load, scenes func(*run)) {
 	config.Seed = testkit.FaultSeed()
 	config.Users = []string{"company", "laptop", "wallet", "vault", "shop", "holder", "xd"}

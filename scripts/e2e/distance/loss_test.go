@@ -66,7 +66,7 @@ func (r *run) wantAnswered(what string, got LookupResults, percent float64) {
 	r.t.Logf("%s: %d of %d lookups have failed", what, len(got.Failures), len(got.Millis))
 }
 
-// batchOver resolves the first passports in a batch, and meanwhile looks up some of the others singly.
+// batchOver sends one batch request for the first passports of ids, and meanwhile looks up some of the others singly.
 func (r *run) batchOver(what string, link Link, resolver *Server, ids []registry.ID) {
 	const singleRate = 2
 	resolver.Site.SetLinks(link)

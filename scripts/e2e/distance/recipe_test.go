@@ -161,8 +161,8 @@ func (r *tableRun) addLastCustomer() *Person {
 	return last[0]
 }
 
-// overtake removes a key, and checks that the removal reaches the table before the recipe has finished its backlog. The last
-// argument is an SQL FROM clause that selects the backlog.
+// The method overtake removes a key, and checks that the removal reaches the table before the recipe has finished its backlog.
+// The last argument is an SQL FROM clause that selects the backlog.
 func (r *tableRun) overtake(when string, p *Person, backlog string) {
 	r.removeKey(when, p)
 	if r.table.Count(backlog) == 0 {
@@ -194,7 +194,7 @@ func (r *tableRun) restoreCausesRecheck(loser *Person) {
 	}
 }
 
-// restore replaces the data of a country's only node, and has the board list the new log.
+// The method restore replaces the data of a country's only node, and makes the board list the new log.
 func (r *tableRun) restore(c *Country, backup string) {
 	node := c.Nodes[0]
 	node.Shutdown()

@@ -50,7 +50,8 @@ type packet struct {
 	due  time.Time
 }
 
-// start forwards packets until the sites are closed. The seed determines which packets each direction drops.
+// The method start begins to forward packets. Forwarding continues until the sites are closed. The seed determines which packets
+// each direction drops.
 func (r *router) start(sites []*Site, link Link, seed uint64) {
 	r.directions = map[route]*direction{}
 	for _, from := range sites {

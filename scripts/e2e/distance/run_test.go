@@ -104,7 +104,7 @@ func (r *run) addForStrangers(name string, perSecond int, do func(*Person) error
 	}
 }
 
-// scene runs all jobs concurrently, and reports their results. The callback decides when each job sends its requests.
+// The method scene runs all jobs concurrently, and reports their results. The callback decides when each job sends its requests.
 func (r *run) scene(name string, retries time.Duration, pace func(j job, send func())) {
 	results := make([]result, len(r.jobs))
 	r.RunInParallel(len(r.jobs), func(i int) {
@@ -124,7 +124,7 @@ type result struct {
 	failures []error
 }
 
-// send retries a request until it succeeds. Once the retry period has passed, it makes one final attempt.
+// The method send repeats a request until it succeeds. Once the retry period has passed, the method makes one final attempt.
 func (r *result) send(w *World, try request, retries time.Duration) {
 	const pause = 250 * time.Millisecond
 	first := time.Now()

@@ -95,7 +95,7 @@ func (w *World) SetCongestionControl(name string) {
 	}
 }
 
-// close releases the site, even if open failed halfway.
+// The method close releases the site's resources, even if Site.open failed halfway.
 func (s *Site) close() {
 	if s.Client != nil {
 		s.Client.CloseIdleConnections()

@@ -39,7 +39,7 @@ type CustomerTable struct {
 	results    *bufio.Reader
 }
 
-// StartCustomerTable starts the recipe against the resolver s. settings holds extra environment variables, as NAME=VALUE.
+// StartCustomerTable starts the recipe against the resolver s. The argument holds extra environment variables, as NAME=VALUE.
 func (s *Server) StartCustomerTable(settings string) *CustomerTable {
 	w := s.Site.world
 	name := s.Name + "-table"

@@ -123,13 +123,13 @@ func forgery() ([]byte, error) {
 	return text, nil
 }
 
-// load manages all hostile clients.
+// The type load manages all hostile clients.
 type load struct {
 	plan
 	taken atomic.Int64
 }
 
-// tally counts the activity of one kind of hostile client.
+// A tally counts the activity of one kind of hostile client.
 type tally struct {
 	name                             string
 	clients                          int
@@ -159,7 +159,7 @@ func (c *counted) Close() error {
 	return c.Conn.Close()
 }
 
-// attack runs the hostile clients, in a process of their own.
+// The function attack runs the hostile clients, in a process of their own.
 func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 	l := new(load)
 	from := json.NewDecoder(in)
@@ -199,7 +199,7 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 	return json.NewEncoder(out).Encode(done)
 }
 
-// pause waits between two connections of a hostile client, 2 s on average. It returns false when ctx is done.
+// The function pause sleeps between two connections of a hostile client, 2 s on average. It returns false when ctx is done.
 func pause(ctx context.Context) bool {
 	return timeutil.Sleep(ctx, rand.N(4*time.Second))
 }

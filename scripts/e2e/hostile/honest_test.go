@@ -42,7 +42,7 @@ type figures struct {
 	refused       []error
 }
 
-// measure sends requests to the nodes for the given duration, and reports its progress through the callback.
+// The method measure sends requests to the nodes for the given duration, and reports its progress through the callback.
 func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(format string, args ...any)) (figures, error) {
 	h.reads = nil
 	h.writes = nil

@@ -154,7 +154,7 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 	return h, h.ids, err
 }
 
-// report prints the table of results, and returns an error that lists every failed expectation.
+// The function report prints the table of results, and returns an error that lists every failed expectation.
 func report(out io.Writer, f *fleet.Fleet, done attackReport, alone, beside figures, terms uint64) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "\talone\tbeside %d hostile clients\n", *clients)

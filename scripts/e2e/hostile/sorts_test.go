@@ -92,8 +92,8 @@ func drip(begin string, every time.Duration) func(context.Context, *hostile) err
 	return func(ctx context.Context, h *hostile) error { return h.hold(ctx, h.node.HTTP, begin, every) }
 }
 
-// hold sends the given text, and keeps the connection open until the node closes it. It writes one newline per interval, or
-// nothing if the interval is 0.
+// The method hold sends the given text, and keeps the connection open until the node closes it. The method writes one newline per
+// interval, or nothing if the interval is 0.
 func (h *hostile) hold(ctx context.Context, address, begin string, every time.Duration) error {
 	conn, err := h.send(ctx, address, 0, begin)
 	if err != nil {
@@ -139,8 +139,8 @@ func resolveUnread(ctx context.Context, h *hostile) error {
 	return h.ignore(ctx, head(wire.PathResolve, wire.TypeJSON, len(body))+string(body))
 }
 
-// ignore sends a request, and reads one byte to be sure that the node has begun to respond. It then stops reading, and keeps the
-// connection open for the duration unreadFor.
+// The method ignore sends a request, and reads one byte to be sure that the node has begun to respond. It then stops reading, and
+// keeps the connection open for the duration unreadFor.
 func (h *hostile) ignore(ctx context.Context, request string) error {
 	conn, err := h.send(ctx, h.node.HTTP, 4096, request)
 	if err != nil {

@@ -62,7 +62,7 @@ func (s *stage) startCosigner(p party, command string) *sitetest.Process {
 	return server
 }
 
-// play shows a lie to each party, and checks its reaction.
+// The method play shows a lie to each party, and checks the party's reaction.
 func (s *stage) play(l lie, r *rogue.Registry) {
 	v := l.tell(s, r)
 	parties := []party{witness, auditor, company, newcomer}
@@ -89,7 +89,8 @@ func (s *stage) play(l lie, r *rogue.Registry) {
 	}
 }
 
-// honest publishes r's log honestly: it seals the log, collects all cosignatures, and has the company resolve the passport.
+// The method honest publishes r's log without lying: it seals the log, collects all cosignatures, and makes the company resolve
+// the passport.
 func (s *stage) honest(r *rogue.Registry) {
 	v := r.SealAndSnapshot()
 	for _, p := range []party{witness, auditor, company} {
@@ -97,7 +98,7 @@ func (s *stage) honest(r *rogue.Registry) {
 	}
 }
 
-// present shows a view to a party, and returns the error with which the party rejects it, or nil.
+// The method present shows a view to a party. It returns the error with which the party rejects the view, or nil.
 func (s *stage) present(v *rogue.Snapshot, p party, passport registry.ID) error {
 	s.node.SetHandler(*v)
 	if p == company || p == newcomer {
@@ -115,8 +116,8 @@ func (s *stage) present(v *rogue.Snapshot, p party, passport registry.ID) error 
 	return err
 }
 
-// prove checks that the party has saved evidence if and only if the test case expects evidence. The third party then verifies
-// that evidence.
+// The method prove checks that the party has saved evidence if and only if the test case expects evidence. The third party then
+// verifies that evidence.
 func (s *stage) prove(l lie, p party) {
 	dir := s.Path(string(p))
 	files := slices.Concat(rogue.Must(filepath.Glob(dir+"/*/*.evidence")),

@@ -19,7 +19,7 @@ import (
 
 const identityFile = "backup-key.txt"
 
-// archive manages the encrypted backups and change files that the operator stores in a bucket.
+// An archive manages the encrypted backups and change files that the operator stores in a bucket.
 type archive struct {
 	*operator
 	bucket     *bucket

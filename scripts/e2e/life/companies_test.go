@@ -74,8 +74,8 @@ func lookUp(ctx context.Context, c *country, people *people) error {
 	return nil
 }
 
-// prove waits until the company's resolver has a proof that covers all of the holder's acknowledged writes. It returns the age of
-// the proof's seal, or 0 for an erased passport.
+// The function prove waits until the company's resolver has a proof that covers all of the holder's acknowledged writes. It
+// returns the age of the proof's seal, or 0 for an erased passport.
 func prove(c *country, company *resolver.Resolver, holder *person) (age time.Duration, err error) {
 	err = poll(c.ctx, proofLife, func() error {
 		result, err := company.Resolve(c.ctx, string(holder.id))
@@ -139,8 +139,8 @@ func checkNodeRecords(c *country, n *fleet.Node, holders []*person) error {
 	return nil
 }
 
-// compare checks a response against the holder's acknowledged writes. Comparing the head covers all earlier operations too,
-// because they form a hash chain.
+// The method compare checks a response against the holder's acknowledged writes. Comparing the head covers all earlier operations
+// too, because they form a hash chain.
 func (p *person) compare(head registry.OpID, status registry.Status, strands []wire.Strand) error {
 	if head != p.head || status != p.status {
 		return fmt.Errorf("%s is %s with the head %s: expected %s with %s", p.id, status, head, p.status, p.head)

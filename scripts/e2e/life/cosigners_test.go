@@ -18,7 +18,7 @@ type cosigner struct {
 	process *sitetest.Process
 }
 
-// newCosigner makes the key and reserves the address of a cosigner. role is "witness" or "audit".
+// newCosigner makes the key and reserves the address of a cosigner. The role must be "witness" or "audit".
 func newCosigner(c *country, role string) *cosigner {
 	c.site.CreateKeyFiles(role)
 	key := c.site.Run("witness key --key %s.pem --name %[1]s.example", role)

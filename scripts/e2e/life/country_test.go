@@ -115,7 +115,7 @@ func (c *country) logf(format string, args ...any) {
 	fmt.Fprintf(c.t.Output(), "%s  %s\n", time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
 }
 
-// check ends the run if err is not nil. Only the first error is reported, since it causes others.
+// The method check ends the run if err is not nil. Only the first error is reported, since it causes others.
 func (c *country) check(err error) {
 	c.t.Helper()
 	if err != nil && c.ctx.Err() == nil {
@@ -140,8 +140,8 @@ func (c *country) awaitReady(n *fleet.Node) error {
 	return c.await(testkit.ConditionAsErrorFunc(n.Name+" is ready", func() bool { return n.IsReady(c.ctx) }))
 }
 
-// awaitLeader polls the voters until one reports that it is the leader. It does not use Fleet.Leader, whose timeout is designed
-// for frozen nodes and is too short for a busy machine.
+// awaitLeader polls the voters until one reports that it is the leader. It does not use Fleet.LeaderAndTerm, whose timeout is
+// designed for frozen nodes and is too short for a busy machine.
 func (c *country) awaitLeader() (leader *fleet.Node, term uint64, err error) {
 	err = c.await(testkit.ConditionAsErrorFunc("a leader", func() bool {
 		for _, n := range c.VoterNodes() {

@@ -34,8 +34,8 @@ func clientEnv(c *country) []string {
 	return []string{"DCANN_REGISTRY=" + registryFlag(c.VoterNodes()), "DCANN_TRUST=" + c.trustFile(), "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
 }
 
-// run retries a command until it succeeds, because a gate takes a moment to see a change. The first argument selects the
-// command's state directory: "wallet" for the customer's, or "company" for a company's.
+// The method run retries a command until it succeeds, because a gate takes a moment to see a change. The first argument selects
+// the command's state directory: "wallet" for the customer's, or "company" for a company's.
 func (u *customer) run(wallet string, args ...string) (out string) {
 	c := u.country
 	device := c.site.WithEnv(clientEnv(c)...).WithEnv("DCANN_WALLET=" + c.site.Path(u.name+"."+wallet))

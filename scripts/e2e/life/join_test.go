@@ -120,7 +120,7 @@ func scrubbedIndex(n *fleet.Node) (uint64, error) {
 	return index, err
 }
 
-// join starts a node, makes it a member, and waits until it serves lookups.
+// The method join starts a node, makes it a member, and waits until it serves lookups.
 func (o *operator) join(n *fleet.Node) error {
 	if err := n.Start(); err != nil {
 		return err

@@ -49,7 +49,7 @@ func newLink(t *testing.T, near, far string, delay time.Duration) *link {
 	return l
 }
 
-// stall holds back all data until the returned function is called. No data is lost.
+// The method stall holds back all data until the returned function is called. No data is lost.
 func (l *link) stall() (resume func()) {
 	l.stalled.Lock()
 	return l.stalled.Unlock
@@ -91,7 +91,7 @@ type packet struct {
 	arrival time.Time
 }
 
-// send reads from a connection at the link's rate, and stamps each packet with its arrival time.
+// The method send takes data from a connection at the link's rate, and stamps each packet with its arrival time.
 func (l *link) send(ctx context.Context, from net.Conn, inFlight chan<- packet) {
 	defer close(inFlight)
 	buffer := make([]byte, 16<<10)
@@ -112,7 +112,7 @@ func (l *link) send(ctx context.Context, from net.Conn, inFlight chan<- packet) 
 	}
 }
 
-// deliver writes each packet at its arrival time, waiting while the link is stalled.
+// The method deliver writes each packet at its arrival time, and waits while the link is stalled.
 func (l *link) deliver(ctx context.Context, inFlight <-chan packet, to net.Conn) {
 	for p := range inFlight {
 		timeutil.Sleep(ctx, time.Until(p.arrival))

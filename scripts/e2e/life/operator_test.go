@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// operator runs the routine jobs in lanes. The jobs in one lane run in sequence, and the lanes run concurrently.
+// An operator runs the routine jobs in lanes. The jobs in one lane run in sequence, and the lanes run concurrently.
 type operator struct {
 	*country
 
@@ -43,7 +43,7 @@ func newOperator(c *country) *operator {
 	return &operator{country: c, allowedCopies: map[*fleet.Node]int{c.Replica(): 1}}
 }
 
-// work runs the jobs until the run's duration has passed and each job has run, or until the run fails.
+// The method work runs the jobs until the run's duration has passed and each job has run, or until the run fails.
 func (o *operator) work() {
 	restartFollower := job{"restart a follower", o.restartFollower}
 	backups := []job{{"back up", o.backUp}, {"back up over a slow line", o.backUpSlowly}}
@@ -73,7 +73,7 @@ func (o *operator) work() {
 	lanes.Wait()
 }
 
-// lane runs each job once in random order, and then runs random jobs until the callback returns true.
+// The method lane runs each job once in random order, and then runs random jobs until the callback returns true.
 func (o *operator) lane(over func() bool, jobs ...job) {
 	random := newRandom(fmt.Sprint(jobs[0].name, len(jobs)))
 	rest := int64(o.scrubEvery) / int64(len(jobs))
@@ -102,7 +102,7 @@ func (o *operator) lane(over func() bool, jobs ...job) {
 	}
 }
 
-// outage runs a job that may make other jobs fail. Only one such job runs at a time.
+// The method outage runs a job that may make other jobs fail. Only one such job runs at a time.
 func (o *operator) outage(do func() error) error {
 	o.inOutage.Lock()
 	defer o.inOutage.Unlock()

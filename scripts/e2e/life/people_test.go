@@ -20,7 +20,7 @@ import (
 // handle.
 const arrivalInterval = 500 * time.Millisecond
 
-// people simulates the holders and their provider. It is safe for concurrent use.
+// The type people simulates the holders and their provider. It is safe for concurrent use.
 type people struct {
 	country     *country
 	provider    registry.ID
@@ -47,7 +47,7 @@ func newPeople(c *country) *people {
 	return &people{country: c, provider: registry.ID(id), providerKey: key, secrets: newSecrets(), played: map[string]int{}}
 }
 
-// arrive signs up new holders one by one until ctx ends, and waits for the end of their stories.
+// The method arrive signs up new holders one by one until ctx ends, and waits for the end of their stories.
 func (p *people) arrive(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -74,7 +74,7 @@ func (p *people) arrive(ctx context.Context) {
 	}
 }
 
-// finish records the end of a holder's story. An error fails the run.
+// The method finish records the end of a holder's story. An error fails the run.
 func (p *people) finish(holder *person, story string, err error) {
 	if err != nil {
 		p.country.check(fmt.Errorf("the story %q of %s: %w", story, holder.id, err))
@@ -96,7 +96,7 @@ func (p *people) countWrite(took time.Duration) {
 	p.slowest = max(p.slowest, took)
 }
 
-// all returns the holders whose stories are over.
+// The method "all" returns the holders whose stories are over.
 func (p *people) all() []*person {
 	p.mu.Lock()
 	defer p.mu.Unlock()

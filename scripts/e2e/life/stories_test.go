@@ -136,8 +136,8 @@ func (p *person) recoverFromTheft() error {
 	return err
 }
 
-// erase deactivates the passport, and erases it after the recovery window. Its keys and its strand must then disappear from the
-// nodes' files.
+// The method erase deactivates the passport, and erases it after the recovery window. The passport's keys and strand must then
+// disappear from the nodes' files.
 func (p *person) erase() error {
 	if err := p.sendNext(wallet.Deactivate); err != nil {
 		return err
@@ -156,7 +156,7 @@ func (p *person) erase() error {
 	return nil
 }
 
-// update edits the current record, and submits the change signed with phoneKey.
+// The method update edits the current record, signs the change with phoneKey, and submits it.
 func (p *person) update(edit func(*wallet.Draft) error) error {
 	history, err := p.history()
 	if err != nil {
@@ -189,7 +189,7 @@ func (p *person) history() (*registry.Replay, error) {
 	return history, nil
 }
 
-// send signs and submits an operation, and records it as the acknowledged head.
+// The method send signs and submits an operation, and records it as the acknowledged head.
 func (p *person) send(draft *wallet.Draft, key jws.Signer) error {
 	op, err := draft.Sign(key, time.Now())
 	if err != nil {

@@ -31,7 +31,7 @@ func TestMain(m *testing.M) {
 // The wallet's URL is never fetched, because the test approves the sign-in links with the CLI.
 const wallet = "https://wallet.example/"
 
-// clients lists an example shop for each OpenID Connect library.
+// This table has an example shop for each OpenID Connect library.
 var clients = []struct {
 	name, program, source, callback string
 	// tryStolenCode is set for libraries that have only one defence: passport-openidconnect uses only a nonce, and Auth.js uses
@@ -194,8 +194,8 @@ func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
 	}
 }
 
-// login starts at a shop's login page, submits the first form on each page, and approves the request in the wallet. It returns
-// the shop's callback URL, which contains the authorization code, but does not open that URL.
+// The method login opens a shop's login page, submits the first form on each page, and approves the request in the wallet. It
+// returns the shop's callback URL, which contains the authorization code, but does not open that URL.
 func (w *demoEnv) login(b *browser, shop string) string {
 	b.Helper()
 	p := b.open(shop+"/login", nil)
@@ -256,7 +256,7 @@ type page struct {
 	body string
 }
 
-// open posts form to address, or sends a GET request if form is nil.
+// The method open sends the form to the address in a POST request. If the form is nil, the method sends a GET request.
 func (b *browser) open(address string, form url.Values) page {
 	b.Helper()
 	var answer *http.Response

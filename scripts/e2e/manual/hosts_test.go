@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// hosts simulates the servers n1, n2 and n3 of the first-day guide. Each server is a directory, and runs a node of the test
-// country xz. n1 also runs a gate.
+// The type hosts simulates the servers n1, n2 and n3 of the first-day guide. Each server is a directory, and runs a node of the
+// test country xz. Server n1 also runs a gate.
 type hosts struct {
 	dir      string // the hosts' directory, which is also the laptop's working directory
 	registry string // the URL of n1
@@ -71,7 +71,7 @@ END`)
 
 func (h *hosts) path(name string) string { return filepath.Join(h.dir, name) }
 
-// write creates a file that only its owner can read, write and execute.
+// The method write creates a file that only its owner can read, write and execute.
 func (h *hosts) write(t *testing.T, name, content string) {
 	t.Helper()
 	storagetest.Must(t, os.MkdirAll(filepath.Dir(h.path(name)), 0o700))

@@ -187,7 +187,7 @@ type report struct {
 	Errors   map[string]int
 }
 
-// dcann runs a command against the server. Any goroutine may call it.
+// The method dcann runs a command against the server. Any goroutine may call the method.
 func (s *server) dcann(t *testing.T, args ...string) (r report) {
 	cmd := s.site.WithEnv("DCANN_REGISTRY="+s.url).CommandForProgram(s.site.Program, append([]string{"-o", "json"}, args...)...)
 	out, err := proc.ExecOutput(t.Context(), cmd)

@@ -36,8 +36,8 @@ func crossCompile(t *testing.T, name, target string) string {
 	return path
 }
 
-// terminal runs the commands of one dcann build in a directory. Command lines are split at spaces, and $name is expanded from
-// vars.
+// A terminal runs the commands of one dcann build in a directory. Command lines are split at spaces, and $name is expanded from
+// the field "vars".
 type terminal struct {
 	t       *testing.T
 	dir     string
@@ -65,7 +65,7 @@ func (term *terminal) run(line string) string {
 	return strings.TrimSpace(proc.Output(term.t, term.command(line)))
 }
 
-// expect checks a command's exit code, and that it prints each of the texts.
+// The method expect runs a command, checks its exit code, and checks that it prints each of the texts.
 func (term *terminal) expect(code int, line string, texts ...string) {
 	term.t.Helper()
 	result := proc.Run(term.t, term.command(line))

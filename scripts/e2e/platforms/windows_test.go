@@ -54,7 +54,7 @@ func storeWithWildcard(term *terminal) {
 	}
 }
 
-// upload stores files in a directory of the vault. Each file contains its own name.
+// The function upload puts files into a directory of the vault. Each file contains its own name.
 func upload(term *terminal, folder string, names ...string) {
 	for _, name := range names {
 		term.write("upload", name)

@@ -66,7 +66,7 @@ type usage struct {
 	written, growth float64 // KiB per commit of the embedded store
 }
 
-// watch samples the server's resource usage until ctx is done.
+// The method watch measures the server's resource usage until ctx is done.
 func (s *server) watch(ctx context.Context) (u usage) {
 	before := s.fileState()
 	for timeutil.Sleep(ctx, 50*time.Millisecond) {
@@ -80,7 +80,7 @@ func (s *server) watch(ctx context.Context) (u usage) {
 	return u
 }
 
-// measure runs a phase, and prints its row of the results table.
+// The method measure runs a phase, and prints the phase's row of the results table.
 func (c *crowd) measure(p phase) {
 	ctx := c.T.Context()
 	length := time.Duration(p.length) * *phaseTime

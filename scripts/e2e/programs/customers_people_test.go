@@ -212,7 +212,7 @@ func (c *crowd) awaitWebhook(ctx context.Context, kind customers.EventType, name
 	return fmt.Errorf("the webhook %s has not come", kind)
 }
 
-// revoke signs a holder in at the gate, revokes a grant, and waits for the webhook.
+// The method revoke signs a holder in at the gate, revokes a grant, and waits for the webhook.
 func (c *crowd) revoke(ctx context.Context, _ int) error {
 	g := <-c.revocable
 	if _, err := c.vault.As(g.holder.auth, vault.ScopeHolder).Revoke(ctx, g.name); err != nil {
@@ -282,7 +282,7 @@ func (c *crowd) logIn(ctx context.Context, p *person) error {
 	return err
 }
 
-// send sends a request to the connector, without following redirects. jar and form may be nil.
+// The method send makes a request to the connector, without following redirects. The cookie jar and the form may be nil.
 func (c *crowd) send(ctx context.Context, jar http.CookieJar, method, address string, form url.Values) (location, body string, _ error) {
 	r := rogue.Must(http.NewRequestWithContext(ctx, method, address, strings.NewReader(form.Encode())))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")

@@ -34,7 +34,7 @@ type row struct {
 	value []byte
 }
 
-// seed adds n customers to both stores, and n invitations to the gate's store.
+// The method seed adds n customers to both stores, and n invitations to the gate's store.
 func (c *crowd) seed(n int) {
 	c.Run("gate invite --config gate.yaml --label Customer")
 	c.connector.process.Shutdown()
@@ -212,7 +212,8 @@ func (s *server) putRows(rows []row) {
 	rogue.Must(conn.CopyFrom(s.T.Context(), pgx.Identifier{"dcann_gate_rows"}, []string{"key", "value"}, values))
 }
 
-// update writes to an embedded store in small transactions. Large ones would leave free pages, which hide later growth.
+// The function update changes an embedded store in small transactions. Large ones would leave free pages, which hide later
+// growth.
 func update[T any](s *server, items []T, write func(storage.Tx, T) error) {
 	store := s.openStore()
 	defer store.Close()

@@ -168,7 +168,8 @@ func (s causeSite) libraryCalls(url string) map[string]func(object []byte) strin
 	}
 }
 
-// relay repeats the write until the node rejects it, and copies that response to w. It returns the response's cause code.
+// The method relay repeats the write until the node rejects it, and copies that response to w. It returns the response's cause
+// code.
 func (s causeSite) relay(w http.ResponseWriter, tr trial, object []byte) string {
 	for _, node := range tr.frozen {
 		s.Running[node].Signal(syscall.SIGSTOP)

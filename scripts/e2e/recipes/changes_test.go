@@ -27,7 +27,7 @@ type row struct {
 	Due      float64 `json:"due,omitzero"`
 }
 
-// jobs runs the JavaScript and Python versions of a job, each on its own database. Both databases get the same grants.
+// The type jobs runs the JavaScript and Python versions of a job, each on its own database. Both databases get the same grants.
 type jobs struct {
 	*fixture
 	t         *testing.T
@@ -153,8 +153,8 @@ func (j jobs) skipWeek() {
 	}
 }
 
-// run runs the grant feed job in both languages. The "resumed" and "deleted" arguments list the expected row names, separated by
-// spaces. A row counts as resumed if it has a new grant or a later due time.
+// The method run executes the grant feed job in both languages. The "resumed" and "deleted" arguments list the expected row
+// names, separated by spaces. A row counts as resumed if it has a new grant or a later due time.
 func (j jobs) run(step, resumed, deleted string) {
 	j.t.Helper()
 	j.runAndExit(0, step, resumed, deleted)

@@ -68,7 +68,7 @@ func newProjectFrom(t *testing.T, recipes, libraries string) *fixture {
 	return s
 }
 
-// install packs our JavaScript client, and installs the tarball in the project.
+// The method install packs our JavaScript client, and installs the tarball in the project.
 func (s *fixture) install(t *testing.T) {
 	t.Helper()
 
@@ -145,7 +145,8 @@ func (s *fixture) command(name string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// shell runs commands with s.variables in the environment, and returns their output. args become $1, $2 and so on.
+// The method shell runs commands with s.variables in the environment, and returns their output. The remaining arguments become
+// $1, $2 and so on.
 func (s *fixture) shell(t *testing.T, commands string, args ...string) string {
 	t.Helper()
 	return strings.TrimSpace(proc.Output(t, s.shellCommand(commands, args...)))

@@ -73,7 +73,8 @@ func (h *holder) signer(use string) grant.Signer {
 	return grant.Signer{ID: h.grant.Iss, KeyID: use + "-1", Key: key}
 }
 
-// deposit signs a grant directly and stores it at the gate, so that tests can use content that a wallet would refuse to sign.
+// The method deposit signs a grant directly and stores it at the gate, so that tests can use content that a wallet would refuse
+// to sign.
 func (h *holder) deposit(t *testing.T, content grant.Content) *grant.Grant {
 	t.Helper()
 	g, err := content.Sign(h.signer("grant"))
@@ -99,7 +100,7 @@ func (h *holder) grantFor(t *testing.T, life time.Duration) *grant.Grant {
 	return h.deposit(t, content)
 }
 
-// backdated signs a copy of the latest grant, dated so that it expired the given duration ago.
+// backdated returns a signed copy of the latest grant. The copy is dated so that it expired the given duration ago.
 func (h *holder) backdated(t *testing.T, ago time.Duration) *grant.Grant {
 	t.Helper()
 	content := h.grant.Content

@@ -39,7 +39,7 @@ var languages = []language{
 	},
 }
 
-// intercepted runs the Node.js library under the HTTP mocking tools that a company's tests may use.
+// These entries run the Node.js library under the HTTP mocking tools that a company's tests may use.
 var intercepted = []language{
 	{name: "msw", download: "node --import ./with-msw.mjs download.mjs", read: "node --import ./with-msw.mjs read.mjs"},
 	{name: "nock", download: "node --import ./with-nock.mjs download.mjs", read: "node --import ./with-nock.mjs read.mjs"},
@@ -69,7 +69,7 @@ func (s *fixture) testLibraries(t *testing.T) {
 	}
 }
 
-// download runs testdata/download.* on a grant with one file, and returns the program's peak memory in MiB.
+// The method download runs testdata/download.* on a grant with one file, and returns the program's peak memory in MiB.
 func (s *fixture) download(t *testing.T, l language, h *holder, meanwhile, wantFile string) int {
 	t.Helper()
 	printed := s.shell(t, `DCANN_WALLET=$1 `+l.download+` "$2" "$3"`, h.wallet, h.grant.Text(), meanwhile)

@@ -126,7 +126,7 @@ func (s *fixture) doProvidersJob(t *testing.T) {
 	}
 }
 
-// rename makes the provider submit an update with a new name and domain, and the operator approve it.
+// The method rename makes the provider submit an update with a new name and domain. The operator then approves the update.
 func (s *fixture) rename(t *testing.T, vault string) {
 	t.Helper()
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, vault) }))

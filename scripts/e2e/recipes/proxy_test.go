@@ -88,8 +88,8 @@ func TestLibrariesWorkBehindHTTPProxy(t *testing.T) {
 	}
 }
 
-// isolate runs the fixture's later commands in their own network namespace, with their own /etc/hosts. setAddress sets the
-// address of vault.example in that file.
+// The method isolate makes the fixture's later commands run in their own network namespace, with their own /etc/hosts. The
+// returned function sets the address of vault.example in that file.
 func (s *fixture) isolate(t *testing.T) (setAddress func(string)) {
 	t.Helper()
 	hosts := filepath.Join(t.TempDir(), "hosts")

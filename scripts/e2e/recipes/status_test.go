@@ -205,7 +205,8 @@ func (s statusScene) awaitRefusal(g *grant.Grant, reason grant.Reason) {
 	})
 }
 
-// expectOfRelease reads a.txt with the previous release's libraries. want is the file's content, or the error's reason.
+// expectOfRelease reads a.txt with the previous release's libraries. The parameter "want" is the file's content, or the error's
+// reason.
 func (s statusScene) expectOfRelease(g *grant.Grant, want string) {
 	s.t.Helper()
 	previous := s.releasedLibraries(s.t, released.Latest())

@@ -63,8 +63,8 @@ func TestStockJWTLibrariesVerifyGrantsAsDocumented(t *testing.T) {
 	all := func(library) bool { return true }
 	none := func(library) bool { return false }
 
-	// expect runs every library on a grant's text, with the passport's JWK Set URL. The "accepts" function reports whether a
-	// library must accept the grant.
+	// The function expect runs every library on a grant's text, with the passport's JWK Set URL. The "accepts" function reports
+	// whether a library must accept the grant.
 	expect := func(name string, passport registry.ID, text string, accepts func(library) bool) {
 		t.Helper()
 		keys := s.variables["RESOLVER"] + "/v1/records/" + string(passport) + "/jwks"

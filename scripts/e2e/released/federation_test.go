@@ -156,7 +156,7 @@ func (s *site) expectSizesPreserved(name, before, after string) {
 	}
 }
 
-// sizes parses the home page of a witness or an auditor, and returns the cosigned size of each log.
+// The function sizes parses the home page of a witness or an auditor, and returns the cosigned size of each log.
 func sizes(page string) map[string]int {
 	byLog := map[string]int{}
 	for _, m := range cosignedLine.FindAllStringSubmatch(page, -1) {

@@ -121,7 +121,7 @@ func (c *mixedCluster) refusalOf(url string, op *registry.Operation) *registry.E
 	return refusal
 }
 
-// forwards returns how many writes a node has forwarded to a leader.
+// The method forwards returns how many writes a node has forwarded to a leader.
 func (c *mixedCluster) forwards(url string) int {
 	const name = "\ndcann_forwards_total "
 	_, rest, _ := strings.Cut(c.AwaitResponseContaining(url+wire.PathMetrics, name), name)

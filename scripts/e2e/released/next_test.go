@@ -119,7 +119,7 @@ func TestOldNodeExitsIfRecordHasUnknownField(t *testing.T) {
 
 	s.AwaitHealthy(urls)
 
-	// Upgrade n1 and n2. n3 stays on the current release, so it is the old node in this test.
+	// Upgrade n1 and n2. Node n3 stays on the current release, so it is the old node in this test.
 	s.Program = next
 	for _, node := range []string{"xa/n1", "xa/n2"} {
 		s.StopServer(node, syscall.SIGTERM)

@@ -22,7 +22,7 @@ import (
 // siteDirPlaceholder replaces the site's directory in the JSON and YAML files of a sample. No other file may contain that path.
 const siteDirPlaceholder = "/SITE"
 
-// pack kills the site's servers, and writes an archive with the site's notes followed by its files.
+// The method pack kills the site's servers, and writes an archive with the site's notes followed by its files.
 func (s *site) pack(file string) {
 	for name := range s.Running {
 		s.notes.Texts["start "+name] = s.StopServer(name, syscall.SIGKILL)

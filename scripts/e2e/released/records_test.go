@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// restart stops the node that StartSingleNode started, and starts it again with s.Program.
+// The method restart stops the node that StartSingleNode started, and starts it again with s.Program.
 func (s *site) restart(url string, signal syscall.Signal) {
 	s.T.Helper()
 	s.StopServer("xa/n1", signal)
@@ -16,10 +16,10 @@ func (s *site) restart(url string, signal syscall.Signal) {
 	s.AwaitResponseContaining(url+"/readyz", "")
 }
 
-// records holds the identifiers of the test's records, one in each state.
+// The type records holds the identifiers of the test's records, one in each state.
 type records struct{ vault, shop, alice, deactivated, erased string }
 
-// fill writes every kind of entry to registry xa. It calls halfway() after about half of them.
+// The method fill writes every kind of entry to registry xa. It calls halfway() after about half of the entries.
 func (s *site) fill(halfway func()) (r records) {
 	s.T.Helper()
 	s.CreateKeyFiles("safe", "grants", "thief", "bob", "carol")

@@ -13,7 +13,7 @@ import (
 // This file has the browser wallet's part of the registry sample. Each script named store… runs with a past release's JavaScript,
 // and the matching open… script runs with the current code.
 
-// browser runs a script in the site's directory, with the browser wallet from the same release as s.Program.
+// The method browser runs a script in the site's directory, with the browser wallet from the same release as s.Program.
 func (s *site) browser(script string, args ...string) {
 	s.T.Helper()
 	tree, err := filepath.Abs("../../..")

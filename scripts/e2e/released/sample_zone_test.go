@@ -13,7 +13,7 @@ func TestStoredFederationSamplesAreStillReadable(t *testing.T) {
 	sample(t, "zone", since("2f6334b"), storeZone, openZone)
 }
 
-// cosigners names the witnesses of the countries xa and xb, and the auditor.
+// These are the names of the witnesses of the countries xa and xb, and of the auditor.
 var cosigners = []string{"xa", "xb", "auditor"}
 
 // storeZone moves a passport between two countries, watched by their witnesses, an auditor and a resolver.

@@ -24,11 +24,11 @@ type notes struct {
 	Shown     map[string]any    // the release's responses, keyed by command or path
 }
 
-// sample calls open() on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive holds the files that store()
-// created with that release. The code of store() may have changed since.
+// The function sample calls open() on testdata/RELEASE/NAME.tar.zst for each of the releases. Each archive holds the files that
+// store() created with that release. The code of store() may have changed since.
 //
-// open() must pass on any later date. It therefore renews certificates and zones as their operators would, and compares nothing
-// that expires. Values that expire are covered by the tests that run the previous release's binary.
+// The function open() must pass on any later date. It therefore renews certificates and zones as their operators would, and
+// compares nothing that expires. Values that expire are covered by the tests that run the previous release's binary.
 func sample(t *testing.T, name string, releases []released.Release, store, open func(*site)) {
 	fileOf := func(r released.Release) string { return filepath.Join("testdata", r.String(), name+".tar.zst") }
 
@@ -55,7 +55,7 @@ func sample(t *testing.T, name string, releases []released.Release, store, open 
 	}
 }
 
-// since returns the named release and all later ones. It omits 6aaaf98, which has the same program as 0c226d3.
+// The function "since" returns the named release and all later ones. It omits 6aaaf98, which has the same program as 0c226d3.
 func since(first string) []released.Release {
 	return slices.DeleteFunc(released.All()[releaseIndex(first):], func(r released.Release) bool { return r.String() == "6aaaf98" })
 }
@@ -94,7 +94,7 @@ func (s *site) expectRecordedOutput(line string, ignored ...string) {
 	s.ExpectJSONSuperset(line, without(s.notes.Shown[line], ignored...), s.DecodeJSONValues(s.Run("%s -o json", line)))
 }
 
-// without removes the members with these names from a JSON value, at any depth.
+// The function "without" removes the members with these names from a JSON value, at any depth.
 func without(value any, names ...string) any {
 	switch value := value.(type) {
 	case map[string]any:
@@ -112,7 +112,7 @@ func without(value any, names ...string) any {
 	return value
 }
 
-// resume starts one of the sample's servers with its recorded command line.
+// The method resume starts one of the sample's servers with its recorded command line.
 func (s *site) resume(name string) {
 	s.T.Helper()
 	s.StartServer(name, "%s", s.text("start "+name))

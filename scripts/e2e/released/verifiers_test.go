@@ -86,7 +86,7 @@ func (s *site) newVaultWithHighS(node string) (id string, sign jws.PrivateKey) {
 	return string(op.ID), sign
 }
 
-// post sends a signed object unmodified, and expects the node to store it.
+// The method post sends a signed object unmodified, and expects the node to store it.
 func (s *site) post(url, mediaType, body string) {
 	s.T.Helper()
 	res, err := (&http.Client{Timeout: sitetest.Timeout}).Post(url, mediaType, strings.NewReader(body))

@@ -55,7 +55,7 @@ func authorityFor(name string) *x509.Certificate {
 	}
 }
 
-// sign makes a certificate for key. A root signs its own certificate.
+// The method sign creates a certificate for the given key. A root signs its own certificate.
 func (s *signer) sign(template *x509.Certificate, key crypto.Signer) *x509.Certificate {
 	s.t.Helper()
 	parent := s.cert
@@ -74,7 +74,8 @@ func (s *signer) sign(template *x509.Certificate, key crypto.Signer) *x509.Certi
 	return cert
 }
 
-// issueNodeCertificate writes a new key to key.pem, and the node's certificate followed by the CA's to cert.pem.
+// issueNodeCertificate writes a new key to key.pem. It also writes cert.pem, which holds the node's certificate followed by the
+// CA's certificate.
 func (s *signer) issueNodeCertificate(dir, name, algorithm string) {
 	s.t.Helper()
 	key := generateKey(s.t, algorithm)

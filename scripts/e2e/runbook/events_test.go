@@ -28,7 +28,7 @@ type listener struct {
 	done    chan error
 }
 
-// listen follows the event stream at the given nodes. It stays with the first node until that node fails.
+// The method listen follows the event stream at the given nodes. It stays with the first node until that node fails.
 func (d *workspace) listen(nodes ...string) *listener {
 	d.t.Helper()
 	var urls []string

@@ -31,7 +31,8 @@ func (d *workspace) section(title string) *guide {
 	return g.with("--country fr", "--country xa", "country: fr", "country: xa", "example/fr", "example/xa")
 }
 
-// with returns a guide whose remaining commands have text replaced. pairs lists old and new strings, as for strings.NewReplacer.
+// The method "with" returns a guide whose remaining commands have text replaced. The arguments are pairs of old and new strings,
+// as for strings.NewReplacer.
 func (g *guide) with(pairs ...string) *guide {
 	replacer := strings.NewReplacer(pairs...)
 	changed := &guide{workspace: g.workspace, title: g.title}
@@ -59,7 +60,7 @@ func (g *guide) onEach(part string, nodes ...string) {
 	g.left = g.left[len(g.left)-left:]
 }
 
-// all runs the remaining commands.
+// The method "all" runs the remaining commands.
 func (g *guide) all() {
 	g.t.Helper()
 	for len(g.left) > 0 {
@@ -67,7 +68,7 @@ func (g *guide) all() {
 	}
 }
 
-// end fails the test if the section has commands that were not run.
+// The method end fails the test if the section has commands that were not run.
 func (g *guide) end() {
 	g.t.Helper()
 	if len(g.left) > 0 {
@@ -75,7 +76,8 @@ func (g *guide) end() {
 	}
 }
 
-// next removes and returns the next command without running it. The command must contain the given text.
+// The method "next" removes the first remaining command, and returns it without running it. The command must contain the given
+// text.
 func (g *guide) next(part string) string {
 	g.t.Helper()
 	if len(g.left) == 0 || !strings.Contains(g.left[0], part) {

@@ -119,7 +119,7 @@ func (h *hardwareSite) export(name, value string) {
 	h.env = append(h.env, name+"="+strings.TrimSpace(value))
 }
 
-// result runs a command, and returns only its standard output.
+// The method result runs a command, and returns only its standard output.
 func (h *hardwareSite) result(line string) string {
 	h.t.Helper()
 	h.mustRun(line + " > result")

@@ -29,7 +29,7 @@ func newCreateOp() (op *registry.Operation, key jws.PrivateKey, err error) {
 	return op, key, err
 }
 
-// writer creates passports throughout a procedure, like a client that retries.
+// A writer creates passports throughout a procedure, like a client that retries.
 type writer struct {
 	t    *testing.T
 	stop context.CancelFunc // stops the writer once the write in flight has finished
@@ -113,7 +113,7 @@ func (w *writer) awaitMore(n int) {
 	}
 }
 
-// end stops writing and returns everything that was written. It fails the test if a write has failed.
+// The method end stops the writer, and returns everything that was written. It fails the test if a write has failed.
 func (w *writer) end() []registry.ID {
 	w.t.Helper()
 	w.stop()

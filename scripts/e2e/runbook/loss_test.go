@@ -21,8 +21,8 @@ func (d *workspace) makeLeader(name string) {
 	d.transfer(dcannOn("n1", "cluster transfer --to "+name), name)
 }
 
-// transfer repeats the given transfer command until n2 reports the target node as the leader. An election may undo a transfer at
-// any time.
+// The method transfer repeats the given command until n2 reports the target node as the leader. An election may undo a leadership
+// transfer at any time.
 func (d *workspace) transfer(line, to string) {
 	d.t.Helper()
 	d.await(to+" leads", func() bool {
@@ -231,8 +231,8 @@ func procedureRemoveNode(t *testing.T) {
 	expectNoWarning()
 }
 
-// procedureMajority simulates the loss of two of three voters. n3 is recovered as a cluster of one with all its data, and the
-// others rejoin.
+// procedureMajority simulates the loss of two of three voters. The surviving voter, n3, is recovered with all its data as a
+// cluster of one, and the others rejoin.
 func procedureMajority(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter("n1", "n2", "n3").end()

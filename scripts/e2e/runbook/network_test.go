@@ -19,7 +19,8 @@ const domain = ".fr.example"
 // hostNames are the machines that a workspace can have. The test itself runs on the first.
 var hostNames = []string{"laptop", "n0", "n1", "n2", "n3", "n4", "r1", "m1", "m2", "m3", "spare", "n5"}
 
-// subnets counts the workspaces. Each has its own bridge and subnet, inside the network namespace of proc.ReexecInNamespaces.
+// subnets is the number of workspaces so far. Each workspace has its own bridge and subnet, inside the network namespace of
+// proc.ReexecInNamespaces.
 var subnets atomic.Int32
 
 // ip returns the address of NAME.fr.example.

@@ -77,7 +77,8 @@ func (c *auditedCountry) writeEntry(flags string) {
 	c.WriteFile("xa.json", c.Run("zone entry --cluster xa --operator Registry --contact ops@xa.example %s", flags))
 }
 
-// decide proposes, signs and publishes a change to the root zone. It returns the text that the signing board member saw.
+// The method decide proposes, signs and publishes a change to the root zone. It returns the text that the signing board member
+// saw.
 func (c *auditedCountry) decide(flags ...string) string {
 	name := c.newName()
 	c.Run("zone propose --dir zone --reason test --decision %s --out %[1]s %s", name, strings.Join(flags, " "))

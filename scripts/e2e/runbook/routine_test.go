@@ -299,8 +299,8 @@ func procedureVoterList(t *testing.T) {
 	d.expectRecords(ids, voters...)
 }
 
-// listVotersOffline updates the voter list in each voter's config file, without a running cluster. pairs are old and new strings
-// to replace in the command.
+// listVotersOffline updates the voter list in each voter's config file, without a running cluster. The arguments are pairs of old
+// and new strings to replace in the command.
 func (d *workspace) listVotersOffline(pairs ...string) {
 	d.t.Helper()
 	g := d.section("Updating the voter list").with(pairs...).with("D/*/node.yaml", "/etc/dcann/node.yaml")

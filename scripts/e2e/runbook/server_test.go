@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// server simulates a machine with the dcann package installed. It acts as systemd for its node.
+// A server simulates a machine with the dcann package installed. It acts as systemd for its node.
 type server struct {
 	workspace *workspace
 	name      string
@@ -32,7 +32,7 @@ type server struct {
 	started []*proc.Process // every process started so far
 }
 
-// boot adds servers that have neither settings nor data.
+// The method boot adds servers that have neither settings nor data.
 func (d *workspace) boot(names ...string) {
 	d.t.Helper()
 	for _, name := range names {

@@ -126,8 +126,8 @@ func (p *production) signalAll(signal syscall.Signal) {
 	}
 }
 
-// traced runs a command under strace, and returns the command's output and its "connect" and "send" system calls. The command
-// must succeed.
+// The method traced runs a command under strace, and returns the command's output and its "connect" and "send" system calls. The
+// command must succeed.
 func (p *production) traced(format string, args ...any) (out string, calls []string) {
 	log := filepath.Join(p.T.TempDir(), "calls")
 	cmd := p.Command(fmt.Sprintf(format, args...))

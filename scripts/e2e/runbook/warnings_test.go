@@ -16,8 +16,8 @@ import (
 var (
 	warning = regexp.MustCompile(`(?m)^time=\S+ level=(WARN|ERROR) .*$`)
 
-	// excused matches the warnings that planned work may cause: Raft's own, an unreachable member, and slow requests on a busy
-	// machine.
+	// This pattern matches the warnings that planned work may cause: Raft's own, an unreachable member, and slow requests on a
+	// busy machine.
 	excused = regexp.MustCompile(`component=raft|msg="(member unreachable|slow request)"`)
 )
 

@@ -95,7 +95,7 @@ func (d *workspace) must(err error) {
 	}
 }
 
-// newGrownCluster makes a workspace with the running voters n1, n2 and n3: see grow.
+// newGrownCluster makes a workspace with the running voters n1, n2 and n3: see workspace.grow.
 func newGrownCluster(t *testing.T) *workspace {
 	t.Helper()
 	d := newWorkspace(t)
@@ -103,8 +103,8 @@ func newGrownCluster(t *testing.T) *workspace {
 	return d
 }
 
-// grow bootstraps a registry on the single node n0, joins n1, n2 and n3, and then kills and removes n0. All config files still
-// list only n0.
+// The method grow bootstraps a registry on the single node n0, joins n1, n2 and n3, and then kills and removes n0. All config
+// files still list only n0.
 func (d *workspace) grow() {
 	d.t.Helper()
 	d.growTo(voters...)
@@ -151,7 +151,7 @@ func (d *workspace) addReplica() {
 	d.section("Adding a read replica").withSetting("shutdown-delay=0s").all()
 }
 
-// on wraps a command line in ssh, so that it runs on the given server.
+// The function "on" wraps a command line in ssh, so that it runs on the given server.
 func on(server, command string) string { return "ssh root@" + server + domain + " " + command }
 
 // dcannOn returns a command line that runs dcann on server, with the node's user and config file.

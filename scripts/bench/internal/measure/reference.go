@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reference measures the machine's speed during a load, as the CPU time of an Ed25519 verification. The benchmarks of different
-// registry sizes run many minutes apart, and a virtual machine's speed changes in that time.
+// The type reference measures the machine's speed during a load, as the CPU time of an Ed25519 verification. The benchmarks of
+// different registry sizes run many minutes apart, and a virtual machine's speed changes in that time.
 type reference struct {
 	verifications int
 	processor     time.Duration
@@ -21,7 +21,8 @@ var (
 	referenceSignature = ed25519.Sign(referenceKey, referenceMessage)
 )
 
-// sample times a few verifications, and adds them to r. It takes less than a millisecond.
+// The method sample measures the CPU time of a few verifications, and adds the measurement to r. It takes less than a
+// millisecond.
 func (r *reference) sample() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -28,7 +28,7 @@ type Population struct {
 	Seed     [32]byte
 	Size     int // the passports have the numbers 0 to Size-1
 
-	keys []key // all passports share these keys, which are too many for compression to save space
+	keys []key // shared by all passports; so many that compression saves no space
 }
 
 type key struct {
@@ -201,7 +201,7 @@ func (p *Passport) sign(input []byte) []byte {
 	return p.operation(input, ed25519.Sign(p.keys[signingKey].private, input))
 }
 
-// operation appends the signature and the strand's disclosure to a signing input, which makes an SD-JWT.
+// The method operation builds an SD-JWT, by appending the signature and the strand's disclosure to a signing input.
 func (p *Passport) operation(input, signature []byte) []byte {
 	return fmt.Appendf(input, ".%s~%s~", base64URL.EncodeToString(signature), p.strand)
 }

@@ -54,9 +54,9 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 	return d, d.attach()
 }
 
-// attach mounts the file system, and retries until it is writable. A power cut shuts the previous mount down, and every call on
-// that mount then fails. Retries are needed because the kernel reuses the previous mount while any process still refers to that
-// mount. Even a path lookup counts as a reference.
+// The method attach mounts the file system, and retries until it is writable. A power cut shuts the previous mount down, and
+// every call on that mount then fails. Retries are needed because the kernel reuses the previous mount while any process still
+// refers to it. Even a path lookup counts as a reference.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
@@ -106,7 +106,7 @@ func (d *disk) ioctl(request uint, value int) error {
 	return unix.IoctlSetPointerInt(int(f.Fd()), request, value)
 }
 
-// freeze makes every write to the disk wait until thaw.
+// freeze makes every write to the disk wait until disk.thaw is called.
 func (d *disk) freeze() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

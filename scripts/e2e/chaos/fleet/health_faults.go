@@ -50,8 +50,8 @@ func (n *Node) SetFileDescriptorsExhausted(exhausted bool) error {
 	return err
 }
 
-// BlockPeerPort drops all packets sent from the node's peer port, as a firewall would. The node can still dial its peers. It needs
-// Config.Namespaces.
+// BlockPeerPort drops all packets sent from the node's peer port, as a firewall would. The node can still dial its peers.
+// BlockPeerPort needs Config.Namespaces.
 func (n *Node) BlockPeerPort() (undo func() error, _ error) {
 	spaces, ok := n.fleet.wires.(*namespaces)
 	if !ok {

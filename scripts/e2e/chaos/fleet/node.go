@@ -75,7 +75,7 @@ func (n *Node) Start() error {
 	return n.spawn()
 }
 
-// spawn starts a process. n.mu must be held, and no process may run.
+// spawn starts the node's process. The caller must hold n.mu, and the node must have no running process.
 func (n *Node) spawn() error {
 	log, err := n.pipeLog()
 	if err != nil {
@@ -99,7 +99,7 @@ func (n *Node) spawn() error {
 }
 
 // command returns the node's "dcann serve" command. The parameter "host" is the number of the network host that runs the command,
-// and is usually n.number. env overrides the node's usual environment.
+// and is usually n.number. The variables in env override the node's usual environment.
 func (n *Node) command(host int, env ...string) *exec.Cmd {
 	s := n.site.WithCommandPrefix(n.fleet.wires.Prefix(host)...).WithEnv(slices.Concat(n.fleet.config.Env, n.Env, env)...)
 	return s.CommandForProgram(s.Program, "serve", "--config", n.ConfigFile())

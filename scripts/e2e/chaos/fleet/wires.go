@@ -45,7 +45,8 @@ func (loopback) Prefix(int) []string { return nil }
 func (loopback) Cut(int, int) error  { return errors.New("loopback: nothing to cut") }
 func (loopback) Mend(int, int) error { return errors.New("loopback: nothing to mend") }
 
-// namespaces gives each node a network namespace. All are on one bridge, and so are the clients.
+// The type namespaces is a Network that gives each node its own network namespace. The nodes and the clients are all on one
+// bridge.
 type namespaces struct {
 	prefix string // prefix of every name; kept short, because interface names are limited to 15 characters
 	subnet string // the first three bytes of all addresses

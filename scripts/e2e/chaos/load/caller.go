@@ -23,8 +23,8 @@ type TargetNode struct {
 	URL  string
 }
 
-// caller sends the requests of all clients. Unlike registry/client, it never retries and keeps every header, so that each request
-// is recorded as one event. It is safe for concurrent use.
+// A caller sends the requests of all clients. Unlike registry/client, it never retries, so that each request is recorded as one
+// event. It also keeps every header. It is safe for concurrent use.
 type caller struct {
 	http     *http.Client
 	start    time.Time

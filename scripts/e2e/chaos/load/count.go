@@ -20,7 +20,7 @@ type Stats struct {
 	LongestGap, GapAt time.Duration
 }
 
-// counts collects the numbers that Workload.Stats reports. It is safe for concurrent use.
+// The type counts collects the numbers that Workload.Stats reports. It is safe for concurrent use.
 type counts struct {
 	mu sync.Mutex
 	Stats

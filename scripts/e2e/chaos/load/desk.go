@@ -36,7 +36,7 @@ type file struct {
 	busy   int // calls in flight for this passport
 	closed bool
 	events []history.RequestEvent
-	// head and seq identify the newest operation that any client has seen. The create has seq 0.
+	// The fields head and seq identify the newest operation that any client has seen. The create operation has sequence number 0.
 	exists bool
 	head   registry.OpID
 	seq    uint64
@@ -85,8 +85,8 @@ func (f *file) enter(now time.Duration) bool {
 	return true
 }
 
-// leave ends a call, and records the event e unless it is nil. If this was the last call on a closed passport, leave returns the
-// finished history.
+// The method leave ends a call, and records the event e unless e is nil. If this was the last call on a closed passport, the
+// method returns the finished history.
 func (f *file) leave(e *history.RequestEvent) *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -113,8 +113,8 @@ func (f *file) learn(e *history.RequestEvent) {
 	}
 }
 
-// close stops further calls on the passport. It returns the finished history if no call is in flight. Otherwise the leave method
-// returns the history when the last call ends.
+// The method close prevents further calls on the passport. It returns the finished history if no call is in flight. Otherwise
+// file.leave returns the history when the last call ends.
 func (f *file) close() *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -140,7 +140,7 @@ type client struct {
 	of      *file
 }
 
-// run makes calls until ctx is done.
+// The method run sends requests until ctx is done.
 func (c *client) run(ctx context.Context) error {
 	l := c.desk.load
 	for l.pace.wait(ctx) {
@@ -184,9 +184,9 @@ func (d *desk) leave(f *file, e *history.RequestEvent) {
 	}
 }
 
-// probe starts a background read of the passport that was just written, usually at the slowest node. That node may be a frozen or
-// partitioned leader that does not know that it has been deposed. While the read is pending, the client makes more writes, which
-// a deposed leader would miss. The caller must have obtained f from desk.take.
+// The method probe starts a background read of the passport that was just written, usually at the slowest node. That node may be
+// a frozen or partitioned leader that does not know that it has been deposed. While the read is pending, the client makes more
+// writes, which a deposed leader would miss. The caller must have obtained f from desk.take.
 func (c *client) probe(f *file) {
 	d := c.desk
 	select {
@@ -219,7 +219,7 @@ func (c *client) probe(f *file) {
 	})
 }
 
-// act makes one call of a random kind.
+// The method act sends one request of a random kind.
 func (c *client) act(ctx context.Context, f *file, e *history.RequestEvent) error {
 	l := c.desk.load
 	n := l.node(c.random)

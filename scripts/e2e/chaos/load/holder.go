@@ -12,7 +12,7 @@ import (
 // HourlyOperationQuota is a passport's hourly operation quota. The desks stay within it, so a quota error is always a bug.
 const HourlyOperationQuota = 10
 
-// holder signs the operations of one passport. It is safe for concurrent use.
+// A holder signs the operations of one passport. It is safe for concurrent use.
 type holder struct {
 	key    jws.PrivateKey
 	create *registry.Operation
@@ -38,8 +38,8 @@ func NewCreateOperation(country registry.Country) (*registry.Operation, error) {
 	return h.create, nil
 }
 
-// update signs an update that follows the operation prev, whose sequence number is seq. Every update has fresh decoys, so no two
-// are equal.
+// The method update returns a signed operation that follows prev. The parameter seq is the sequence number of prev. Every update
+// has fresh decoys, so no two updates are equal.
 func (h *holder) update(prev registry.OpID, seq uint64) (*registry.Operation, error) {
 	op, err := registry.Content{Act: registry.Update, ID: h.create.ID, Prev: prev, Seq: seq + 1, Iat: time.Now().Unix(), Record: h.record()}.Sign(h.key)
 	if err != nil {

@@ -88,8 +88,8 @@ func (l *Workload) Stats() Stats { return l.count.snapshot() }
 // A node is crowded if it has more than this many requests in flight. Clients then usually choose another node.
 const crowded = 12
 
-// node picks a random node, but usually avoids one with many requests in flight. Otherwise all clients would soon be blocked on a
-// stalled node.
+// The method node returns a random node, but usually avoids one with many requests in flight. Otherwise all clients would soon be
+// blocked on a stalled node.
 func (l *Workload) node(r *rand.Rand) TargetNode {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if l.caller.waiting(n) > crowded && r.IntN(5) > 0 {
@@ -98,7 +98,7 @@ func (l *Workload) node(r *rand.Rand) TargetNode {
 	return n
 }
 
-// slowest picks the node with the most requests in flight, or a random node one time in four.
+// slowest returns the node with the most requests in flight. One time in four, it returns a random node instead.
 func (l *Workload) slowest(r *rand.Rand) TargetNode {
 	n := l.config.Nodes[r.IntN(len(l.config.Nodes))]
 	if r.IntN(4) == 0 {

@@ -7,8 +7,9 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// claims records which nodes are reserved for a fault. To preserve a quorum, at most one voter is claimed at a time, unless one
-// lane claims all nodes. The replica can be claimed in addition to a voter. Create a value of this type with newClaims.
+// The type claims records which nodes are reserved for a fault. To preserve a quorum, at most one voter is claimed at a time,
+// unless one lane claims all nodes. The replica can be claimed in addition to a voter. Create a value of this type with
+// newClaims.
 type claims struct {
 	mu     sync.Mutex
 	freed  chan struct{} // closed and replaced when a claim ends
@@ -21,7 +22,7 @@ func newClaims() *claims {
 	return &claims{freed: make(chan struct{}), holds: map[*fleet.Node]int{}}
 }
 
-// one blocks until it can claim n. It returns false if ctx is done first.
+// The method "one" blocks until it can claim n. It returns false if ctx is done first.
 func (c *claims) one(ctx context.Context, n *fleet.Node) bool {
 	return c.wait(ctx, func() bool {
 		if c.all || c.queued {
@@ -49,7 +50,7 @@ func (c *claims) voter() *fleet.Node {
 	return nil
 }
 
-// everyone blocks until it can claim all nodes at once. It returns false if ctx is done first.
+// The method "everyone" blocks until it can claim all nodes at once. It returns false if ctx is done first.
 func (c *claims) everyone(ctx context.Context) bool {
 	ok := c.wait(ctx, func() bool {
 		c.queued = true
@@ -68,7 +69,7 @@ func (c *claims) everyone(ctx context.Context) bool {
 	return ok
 }
 
-// free releases the claim on n, or on all nodes if n is nil.
+// The method free releases the claim on n, or on all nodes if n is nil.
 func (c *claims) free(n *fleet.Node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -85,7 +86,8 @@ func (c *claims) free(n *fleet.Node) {
 	c.freed = make(chan struct{})
 }
 
-// wait calls the callback repeatedly, with mu held, until the callback returns true. wait returns false when ctx is done.
+// The method wait runs the callback repeatedly, with mu held, until the callback returns true. The method returns false when ctx
+// is done.
 func (c *claims) wait(ctx context.Context, try func() bool) bool {
 	for {
 		c.mu.Lock()

@@ -20,7 +20,7 @@ func TestOnlyOneVoterIsDisruptedAtOnce(t *testing.T) {
 	var mu sync.Mutex
 	down := map[*fleet.Node]int{}
 
-	// track records a claim (+1) or a release (-1), and checks that at most one voter is claimed.
+	// The function track records a claim (+1) or a release (-1), and checks that at most one voter is claimed.
 	track := func(delta int, claimed ...*fleet.Node) {
 		mu.Lock()
 		defer mu.Unlock()

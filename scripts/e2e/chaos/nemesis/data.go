@@ -96,7 +96,7 @@ func clonedNode(ctx context.Context, l *lane) error {
 	})
 }
 
-// two returns two different nodes. One may be the replica.
+// The method "two" returns two different nodes. One of them may be the replica.
 func (l *lane) two() (*fleet.Node, *fleet.Node) {
 	order := l.random.Perm(len(l.fleet.Nodes()))
 	return l.fleet.Nodes()[order[0]], l.fleet.Nodes()[order[1]]

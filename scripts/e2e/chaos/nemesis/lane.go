@@ -49,7 +49,7 @@ type fault struct {
 	strike func(context.Context, *lane) error
 }
 
-// lane injects one fault after the other. It belongs to one goroutine.
+// A lane injects one fault after the other. It belongs to one goroutine.
 type lane struct {
 	*Nemesis
 	name        string
@@ -164,9 +164,9 @@ func (l *lane) run(ctx context.Context) error {
 	}
 }
 
-// pause waits for a random time in the given range of milliseconds, or until ctx is done. If the bounds are equal, it draws no
-// random number. Polling loops rely on this: they pause a varying number of times, so drawing numbers there would make the seeded
-// plan irreproducible.
+// The method pause sleeps for a random time in the given range of milliseconds, or until ctx is done. If the bounds are equal, it
+// draws no random number. Polling loops rely on this: they pause a varying number of times, so drawing numbers there would make
+// the seeded plan irreproducible.
 func (l *lane) pause(ctx context.Context, least, most int) {
 	d := time.Duration(least) * time.Millisecond
 	if least < most {
@@ -175,13 +175,13 @@ func (l *lane) pause(ctx context.Context, least, most int) {
 	timeutil.Sleep(ctx, d)
 }
 
-// leader claims the current leader.
+// The method leader claims the node that currently leads.
 func (l *lane) leader(ctx context.Context) (*fleet.Node, error) {
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return leader })
 }
 
-// claim reserves a node for a fault. The "pick" function receives the current leader, and chooses the node. If the chosen node
-// gains or loses leadership while the lane waits for that node, the method starts again.
+// The method claim reserves a node for a fault. The "pick" function receives the current leader, and chooses the node. If the
+// chosen node gains or loses leadership while the lane waits for that node, the method starts again.
 func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.Node) (*fleet.Node, error) {
 	for range 10 {
 		leader, _ := l.fleet.LeaderAndTerm(ctx)
@@ -201,7 +201,7 @@ func (l *lane) claim(ctx context.Context, pick func(leader *fleet.Node) *fleet.N
 	return nil, errSkipped
 }
 
-// either claims the leader or a follower, with equal probability.
+// The method "either" claims the leader or a follower, with equal probability.
 func (l *lane) either(ctx context.Context) (*fleet.Node, error) {
 	if l.random.IntN(2) == 0 {
 		return l.leader(ctx)
@@ -209,7 +209,7 @@ func (l *lane) either(ctx context.Context) (*fleet.Node, error) {
 	return l.follower(ctx)
 }
 
-// follower claims a voter that does not lead.
+// The method follower claims a voter that does not lead.
 func (l *lane) follower(ctx context.Context) (*fleet.Node, error) {
 	pick := l.random.IntN(fleet.VoterCount - 1)
 	return l.claim(ctx, func(leader *fleet.Node) *fleet.Node { return l.others(leader)[pick] })
@@ -225,8 +225,8 @@ func (l *lane) others(n *fleet.Node) []*fleet.Node {
 // link or a leader change. For the actual recovery time, see the longest gap between writes in the summary.
 const recoveryTimeout = time.Minute
 
-// recovered waits until another write is acknowledged and the given nodes are ready. If that takes longer than recoveryTimeout,
-// it reports a violation.
+// The method recovered waits until another write is acknowledged and the given nodes are ready. It reports a violation if the
+// wait exceeds recoveryTimeout.
 func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) {
 	before := l.config.Acknowledged()
 	missing := retry.Run(ctx, retry.Policy{For: recoveryTimeout, First: 20 * time.Millisecond}, func() error {

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// members removes a node from the cluster, wipes it, and adds it again. It picks a voter one time in four, and otherwise the
-// replica.
+// The function members removes a node from the cluster, wipes the node, and adds it again. The node is a voter one time in four,
+// and otherwise the replica.
 func members(ctx context.Context, l *lane) error {
 	n := l.fleet.Replica()
 	if l.random.IntN(4) == 0 {
@@ -68,7 +68,7 @@ func diskLost(ctx context.Context, l *lane) error {
 	return nil
 }
 
-// votes returns nil if the leader reports n as a healthy voter.
+// The function votes returns nil if the leader reports n as a healthy voter.
 func votes(ctx context.Context, leader, n *fleet.Node) error {
 	o, err := leader.ClusterOverview(ctx)
 	if err != nil {

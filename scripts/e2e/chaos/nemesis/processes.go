@@ -12,7 +12,7 @@ func killLeader(ctx context.Context, l *lane) error { return l.kill(ctx, KillLea
 
 func killFollower(ctx context.Context, l *lane) error { return l.kill(ctx, KillFollower, l.follower) }
 
-// kill claims a node, kills it and starts it again, either at once or after the others have noticed.
+// The method kill claims a node, kills it and starts it again, either at once or after the other nodes have noticed.
 func (l *lane) kill(ctx context.Context, kind Kind, claim func(context.Context) (*fleet.Node, error)) error {
 	n, err := claim(ctx)
 	if err != nil {

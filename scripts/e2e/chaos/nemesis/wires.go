@@ -10,7 +10,8 @@ import (
 // cable is one direction of the connection between two nodes.
 type cable struct{ from, to *fleet.Node }
 
-// partition cuts a voter off from all other nodes, but not from clients. Three times out of four the voter is the leader.
+// The function partition cuts a voter off from all other nodes, but not from clients. Three times out of four the voter is the
+// leader.
 func partition(ctx context.Context, l *lane) error {
 	claim := l.leader
 	if l.random.IntN(4) == 0 {
