@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The method witnessed restarts the resolver with one witness for each handler.
+// This method restarts the resolver with one witness for each handler.
 func (d *distant) witnessed(witnesses ...http.Handler) {
 	for i, h := range witnesses {
 		name := fmt.Sprint("witness", i)

@@ -72,7 +72,7 @@ func (s *scene) damagedFiles() string {
 
 // The gate stores and serves each file's SHA-256 and modification time. Alice's folder starts with a.txt, containing
 // "hello".
-func TestFileKeepsDigestAndModificationTime(t *testing.T) {
+func TestGateServesDigestAndModificationTime(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

@@ -126,7 +126,7 @@ func parseHop(s string) (netip.Addr, bool) {
 }
 
 // forItself reports whether a local program sent r on its own behalf. It returns false if the sender is a proxy, or a browser
-// that runs a web page. The request must come from a loopback address.
+// that runs a web page. The caller has already checked that r comes from a loopback address.
 func forItself(r *http.Request) bool { return !IsFromWebPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.

@@ -41,7 +41,7 @@ func statusOf(r *resolver.Result) *orgStatus {
 	case r.Status != registry.Active:
 		return new(statusClosed)
 	case o == nil || o.Status == registry.OrgPending || decline.HasReapplied(o.Status, o.Reason, r.Seq):
-		return new(statusAwaiting) // o.Reason belongs to a decision about an earlier version of the record
+		return new(statusAwaiting) // nobody has decided on this version of the record yet
 	}
 	return new(decided(o.Status, o.Reason))
 }

@@ -223,7 +223,7 @@ func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
 
 // The "expiring" event is raised some days before a grant ends, but only in the second half of the grant's lifetime. The holder
 // "h" has a grant for 90 days, and the holder "short" has one for 2 days. The clock advances to about day 1, 84, 91 and 151.
-func TestGrantExpiryIsAnnouncedAndThenReported(t *testing.T) {
+func TestEventIsSentBeforeAndAfterGrantExpires(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		h := s.newCustomer(s.vault)
