@@ -9,8 +9,8 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"math"
 	"path/filepath"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/errtext"
@@ -40,9 +41,9 @@ type store struct {
 	resolver.Dir
 	db         *pebble.DB
 	now        func() time.Time
-	reserve    uint64                // Config.MinFree
-	locks      [1 << 14]sync.RWMutex // see the method store.lock
-	syncing    atomic.Int64          // writes that wait for an fsync
+	reserve    uint64                       // Config.MinFree
+	locks      [1 << 14]*semaphore.Weighted // see the method store.lock
+	syncing    atomic.Int64                 // writes that wait for an fsync
 	faults     faults
 	background *backgroundErrors
 }
@@ -61,6 +62,9 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 
 	path := filepath.Join(dir, "records")
 	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &backgroundErrors{log: log, first: make(chan error, 1)}}
+	for i := range s.locks {
+		s.locks[i] = semaphore.NewWeighted(writeWeight)
+	}
 	o.WALMinSyncInterval = s.syncInterval
 	o.EventListener = &pebble.EventListener{DataCorruption: s.faults.noteDamage, BackgroundError: s.background.fail}
 
@@ -101,10 +105,22 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	return append([]byte{s[0]}, k[:]...)
 }
 
-// lock returns the striped lock for k. A writer holds the lock until its write is synced, because Pebble makes a write visible
-// before that write is durable. Without the lock, a reader could act on a new count, and a crash could then lose that count.
-func (s *store) lock(k resolver.Key) *sync.RWMutex {
-	return &s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
+// Any number of readers can hold a lock together, but a writer holds it alone.
+const (
+	readWeight  = 1
+	writeWeight = math.MaxInt64
+)
+
+// lock takes the striped lock for k, and returns it. A writer holds the lock until its write is synced, because Pebble makes a
+// write visible before that write is durable. Without the lock, a reader could act on a new count, and a crash could then lose
+// that count.
+//
+// The lock is not a sync.RWMutex, because a writer holds it while waiting for the timer of syncInterval. Under testing/synctest,
+// that timer would never fire while another goroutine is blocked on a mutex.
+func (s *store) lock(k resolver.Key, weight int64) *semaphore.Weighted {
+	l := s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
+	_ = l.Acquire(context.Background(), weight) // fails only if the context ends
+	return l
 }
 
 // syncInterval is pebble.Options.WALMinSyncInterval. While many writes are waiting, it delays the fsync so that they share it.
@@ -121,8 +137,8 @@ func (s *store) Get(shelf resolver.Shelf, k resolver.Key) ([]byte, error) {
 	if key == nil {
 		return s.Dir.Get(shelf, k)
 	}
-	s.lock(k).RLock()
-	defer s.lock(k).RUnlock()
+	l := s.lock(k, readWeight)
+	defer l.Release(readWeight)
 	return s.read(key)
 }
 
@@ -145,8 +161,8 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	if key == nil {
 		return s.Dir.Update(shelf, k, change)
 	}
-	s.lock(k).Lock()
-	defer s.lock(k).Unlock()
+	l := s.lock(k, writeWeight)
+	defer l.Release(writeWeight)
 	old, err := s.read(key)
 	if err != nil {
 		return err

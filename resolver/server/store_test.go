@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -255,5 +256,29 @@ func TestTransientErrorDoesNotAdviseDeletingCache(t *testing.T) {
 	testkit.ExpectOpenFileLimitError(t, func() error {
 		_, err := openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler))
 		return err
+	})
+}
+
+// While many writes are waiting, each fsync is delayed by a timer. The tests of the whole program run a resolver in virtual time,
+// where that timer must fire even though other calls are waiting for the writer's lock.
+func TestDelayedSyncFinishesInVirtualTime(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := rogue.Must(openStoreOn(vfs.NewMem(), t.TempDir(), 1, time.Now, slog.New(slog.DiscardHandler)))
+		defer s.db.Close()
+		s.syncing.Add(100)
+
+		const writers = 8
+		var wg sync.WaitGroup
+		for range writers {
+			wg.Go(func() {
+				mustSucceed(s.Update(resolver.Counts, resolver.Key{}, func(old []byte) []byte { return append(old, 1) }))
+			})
+		}
+		wg.Wait()
+
+		if got := len(rogue.Must(s.Get(resolver.Counts, resolver.Key{}))); got != writers {
+			t.Errorf("the value shows %d updates, want %d", got, writers)
+		}
 	})
 }
