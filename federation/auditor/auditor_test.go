@@ -88,6 +88,11 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 
 	f.AppendFillerLeaves(batchLeaves + 1000)
 	v := f.SealAndSnapshot()
+
+	// On a busy machine, the audits below can take so long that the seal would be too old for a running clock.
+	sealedAt := time.Now()
+	f.config.Now = func() time.Time { return sealedAt }
+
 	withoutTile := func(tile string) http.HandlerFunc {
 		return func(out http.ResponseWriter, r *http.Request) {
 			if !strings.HasPrefix(r.URL.Path, "/tile/entries/"+tile) {
