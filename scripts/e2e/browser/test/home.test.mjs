@@ -75,12 +75,14 @@ async function execute(operation, values) {
   const button = operation.getByRole('button', { name: 'Execute' })
   await button.waitFor()
 
-  for (const row of await operation.locator('tr[data-param-in=path]').all()) {
-    await row.locator('input').fill(values[await row.getAttribute('data-param-name')])
-  }
-
-  // Swagger UI stores a typed value after a delay, and until then reports it as missing.
+  // Swagger UI may redraw the form while it loads the operation, which empties the fields. It also stores a typed value only
+  // after a delay, and until then reports it as missing.
   await until('the request', async () => {
+    for (const row of await operation.locator('tr[data-param-in=path]').all()) {
+      const value = values[await row.getAttribute('data-param-name')]
+      if ((await row.locator('input').inputValue()) !== value) await row.locator('input').fill(value)
+    }
+
     await button.click()
     return (await operation.locator('.validation-errors').count()) === 0
   })
