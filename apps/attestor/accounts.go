@@ -65,8 +65,8 @@ func keyOf(account string) []byte {
 }
 
 // The method link durably stores the link "want" for an account. If the account already has an unexpired link to another
-// passport, the method stores nothing and returns the existing link. To replace a link to a deactivated passport, the caller
-// passes that passport's ID as "gone".
+// passport, the method stores nothing and returns the existing link. The parameter "gone" may name a deactivated passport, whose
+// link is replaced even if it has not expired.
 func (a *AccountLinkStore) link(account string, want AccountLink, gone registry.ID, now time.Time) (other AccountLink, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
 		links := tx.Bucket(linksBucket)

@@ -20,8 +20,8 @@ var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access to
 
 // addUserInfo adds the claims from the userinfo endpoint, because many identity providers omit them from the ID token. AD FS and
 // Entra ID can reject their own access token at that endpoint. addUserInfo then returns errUserInfoRefused, and the caller
-// continues with the ID token alone. If the endpoint is down, addUserInfo returns a different error and the login fails. This
-// keeps the holder from getting an identity link with claims missing.
+// continues with the ID token alone. If the endpoint is down, addUserInfo returns a different error, which fails the login so
+// that the holder does not get an identity link with claims missing.
 func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account string, claims map[string]any) error {
 	if l.oidc.UserInfoEndpoint() == "" {
 		return nil

@@ -78,7 +78,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 }
 
 // The method complete validates the remaining parameters, and sets p.Passport and p.Kind. The caller has already checked
-// redirect_uri and state, so the caller can safely send a refusal to the wallet in a redirect.
+// redirect_uri and state, so it is safe to report an error by redirecting to the wallet.
 func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	passport, badID := registry.ParseID(q.Get("client_id"))
 	kind := slices.IndexFunc(a.Kinds, func(k grant.LinkKind) bool { return k.VCT() == q.Get("scope") })

@@ -143,7 +143,7 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 }
 
 // prepare checks that the coalition's verified record allows its offer, and signs the offer. The check stops a suspended
-// coalition from publishing. Gates reject such a coalition's grants, so its table would be empty, and a published table can never
+// coalition from publishing. Gates reject a suspended coalition's grants, so it would publish an empty table, which could never
 // be replaced.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
 	defer func() {

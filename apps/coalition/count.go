@@ -155,8 +155,8 @@ func (c *Coalition) read(ctx context.Context, r *reading) GrantOutcome {
 		case errors.Is(err, company.WrongAnswer) || errors.Is(err, company.OfferEnded):
 			return WrongTerms
 		case errors.Is(err, grant.Paused) || errors.Is(err, grant.TooFrequent):
-			// These errors are temporary, but the outcome must not be Unreadable. The coalition waits for Unreadable answers
-			// before it publishes, so one member could delay every table.
+			// These errors are temporary, but Unreadable would be the wrong outcome. Publishing waits for Unreadable answers, so
+			// a single member could then delay every table, for example by pausing their grant.
 			return ReadRefused
 		case isTemporary(err):
 			return Unreadable

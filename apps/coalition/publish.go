@@ -171,9 +171,9 @@ type omissions struct {
 	crowded bool // a table may omit all answers at a gate that has more grants than MaxMembers
 }
 
-// tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. At such a gate, counting
-// one member means leaving out another. By joining, one person could then change two cells of the table, but the noise only hides
-// a change in one cell.
+// tooManyMembersError returns the error for a table that is delayed because a gate exceeds MaxMembers. Counting only MaxMembers
+// members is not safe: one person's joining could push another member out, and so change two cells of the table. The noise only
+// hides a change in one cell.
 func tooManyMembersError(period compare.CalendarPeriod) error {
 	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
 		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",

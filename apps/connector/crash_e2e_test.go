@@ -147,7 +147,7 @@ const verifier = "a-verifier-of-more-than-forty-three-characters"
 var loginField = regexp.MustCompile(`name="login" value="(\w+)"`)
 
 // logIn signs h in. The login starts at one connector and finishes at the other. logIn never starts over once it has an
-// authorization code, because a second login would hide a connector's loss of the customer.
+// authorization code: if a kill had lost the customer, a second login would add them again and hide the loss.
 func (s *fixture) logIn(h *holder) {
 	s.AdvanceClock(0) // publishes a new checkpoint
 	begin := s.connectors[0]

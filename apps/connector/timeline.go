@@ -14,8 +14,8 @@ import (
 // keyTimeline is the key of the timelineRow. Backups omit it, and a restore writes a new one.
 const keyTimeline = "history"
 
-// timelineRow identifies the store's timeline. When old backups are pruned, the ID protects the backups of the company's other
-// stores.
+// timelineRow identifies the store's timeline. The ID distinguishes this store's backups from those of the company's other
+// stores, so that pruning old backups does not delete another store's backups.
 type timelineRow struct {
 	ID string `json:"id"` // random
 
@@ -37,7 +37,7 @@ func LoadOrCreateTimeline(ctx context.Context, store storage.Rows) (lastbackup.T
 			if err := t.Lock(keyFormat); err != nil {
 				return err
 			}
-			// A store without this row may have lost its data. Leave such a store empty, so that it can be restored.
+			// A store without the keyFormat row may have lost its data. Leave such a store empty, so that it can be restored.
 			if _, err := t.Get(keyFormat); err != nil {
 				return err
 			}

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// These ports are below Linux's default ephemeral range, so a node's port is still free when the node restarts.
+// These ports are below Linux's default ephemeral range, so no outgoing connection takes a node's port while the node restarts.
 const (
 	firstPort = 20000
 	portCount = 12000

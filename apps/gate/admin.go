@@ -174,7 +174,8 @@ func (g *Gate) WriteBackup(ctx context.Context, w io.Writer, withFiles bool) err
 	// journal offset in the last heartbeat.
 	journalSize, _ := g.journal.Size()
 
-	// A value of 0 would mean that the store has no customer data, so use at least rollback.UnknownLastWriteTime (1).
+	// In the header, 0 would mean that the store has no customer data. If the last write's time is not known, use
+	// rollback.UnknownLastWriteTime (1) instead.
 	lastWrite := max(g.guard.LastWriteUnixMicro(), rollback.UnknownLastWriteTime)
 	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,

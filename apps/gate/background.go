@@ -19,7 +19,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.ownership.PruneOldHeartbeats(ctx) })
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
-		// Record a few of the upstream's folders, so that the gate notices if the upstream loses its disk.
+		// Record that a few folders exist at the upstream, so that the gate notices if the upstream loses its disk.
 		g.stopped.Go(func() { g.upstream.RecordWhetherFirstFoldersExist(ctx) })
 		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}

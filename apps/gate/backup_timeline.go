@@ -7,9 +7,9 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/rows"
 )
 
-// TimelineID returns the ID of the store's timeline. When old backups are pruned, the ID keeps one timeline's backups from
-// displacing another's. Gates that share a store have the same timeline. An empty, restored, migrated or rolled-back store begins
-// a new timeline.
+// TimelineID returns the ID of the store's timeline. The ID distinguishes each timeline's backups, so that pruning does not
+// delete one timeline's backups in favour of another's. Gates that share a store have the same timeline. An empty, restored,
+// migrated or rolled-back store begins a new timeline.
 //
 // A gate also begins a new timeline if it may be running on a copy of the database. It keeps that timeline after
 // PromoteRestoredStore. At such a gate, the first call of TimelineID takes up to three seconds.

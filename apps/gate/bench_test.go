@@ -185,7 +185,7 @@ func (s *scene) readers(n int) []reader {
 	s.vault.Config.LimitLoopback = true
 	s.vault.Config.Limits.LookupsPerSecond = 1e-6
 	s.vault.Config.Limits.RequestsPerSecond = -1
-	// The new gate applies the lookup limit, so it does not query the registry for each deposit.
+	// Start a new gate with these limits. The tiny lookup limit keeps it from querying the registry for each deposit.
 	s.vault.Gate = s.vault.StartAnotherGate()
 	s.vault.SetHandler(s.vault.Gate)
 	all := make([]reader, n)

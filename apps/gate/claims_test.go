@@ -301,7 +301,7 @@ func TestReassignedFolderIsUnaffectedByOldTrash(t *testing.T) {
 		s.noError(s.assign(s.alice, s.folder))
 		s.server.with(func() { s.server.files["/"+s.folder+"/alice.txt"] = "x" })
 
-		// Drop the purge entry, because the journal has none if a folder simply expired from the trash.
+		// Drop the journal's purge entry, to simulate a folder that simply expired from the trash. Expiry writes no entry.
 		s.restoreWith(regexp.MustCompile(`(?m)^purge .*`).ReplaceAllString(s.journalText(), ""))
 		carol := s.carol.SessionAt(s.vault)
 		deleted := must(carol.Deleted(s.Context()))[0]

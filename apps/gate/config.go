@@ -108,8 +108,8 @@ type Settings struct {
 	Limits
 
 	// Outage limits how long grants keep allowing reads while a country's registry is unreachable: it is the maximum age of the
-	// last proof. Its upper bound is well below tokens.MaxProofAgeDuringOutage, so that a holder can always revoke a grant that
-	// still allows reads.
+	// last proof. Revoking works until the proof is older than tokens.MaxProofAgeDuringOutage. The maximum of Outage is well
+	// below that, so a holder can always revoke a grant that still allows reads.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
 	// Invitations requires new customers to have an invitation.

@@ -94,7 +94,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		w.begin = writable
 	}
-	w.SetAccessChecks(nil, stillAuthorized) // the first check is nil, because a holder has no grant that could end
+	w.SetAccessChecks(nil, stillAuthorized) // no per-chunk check, because a holder has no grant that could end
 
 	switch method := c.r.Method; {
 	case reading:

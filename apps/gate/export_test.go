@@ -78,7 +78,7 @@ func (g *Gate) AddUnverifiedFolder(ctx context.Context, id registry.ID, folder s
 	return err
 }
 
-// DecodesAsLiveGrant reports whether the gate would decode value as the row of a grant that is live or can be confirmed.
+// DecodesAsLiveGrant reports whether the gate would decode value as the row of an active or paused grant.
 func DecodesAsLiveGrant(key string, value []byte) bool {
 	var row rows.Grant
 	err := rows.RunInOpenTransaction(storage.NopStore{}, func(t *rows.Txn) error {
@@ -164,8 +164,8 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	return sealed, nil
 }
 
-// CountChanges counts the pending file changes for the grant feed. It skips a change if the gate cannot yet decide whether the
-// company has access.
+// CountChanges adds the pending file changes to the grant feed's totals. A change stays pending if the gate cannot yet decide
+// whether the company has access.
 func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.ProcessAllPendingChanges(ctx) }
 
 // CustomerID returns the passport of the i-th customer that AddCustomers creates.

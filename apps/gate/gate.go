@@ -106,8 +106,8 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		g.provider.RestoreIdentity(lastIdentity)
 	}
 
-	// Upgrade a store that still has a permanent token secret. A failure, such as a full disk, must not keep the gate from
-	// serving. Continuing is safe, because the gate never accepts a permanent secret. It retries the upgrade in the background.
+	// Upgrade the format of a store whose token secret never expires. A failure, such as a full disk, must not keep the gate from
+	// serving. Continuing is safe, because the gate never accepts such a secret, and retries the upgrade in the background.
 	if err := g.secrets.PersistSecretRevocation(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}

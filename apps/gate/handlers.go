@@ -340,7 +340,7 @@ func parseReceiptQuery(r *http.Request) (grants.ReceiptQuery, error) {
 			"the query parameter 'limit' is invalid: expected 1 to %d", rows.PageSize)
 	}
 
-	// A cursor is a time in 14 hexadecimal digits, which are 56 bits. An empty "before" starts at the newest receipt.
+	// A cursor is a time, written as 14 hexadecimal digits (56 bits). An empty "before" starts at the newest receipt.
 	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), grants.MaxTimeKey), 16, 56)
 	if err != nil || query.Has("before") && after != "" {
 		return grants.ReceiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+

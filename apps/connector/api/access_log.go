@@ -56,7 +56,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 		return
 	}
 
-	// Unlike a rejected call, a failed call may have sent or stored data, so its log line is never rate-limited.
+	// Only rejected calls are rate-limited. This call failed instead, and may have sent or stored data, so always log it.
 	if c.begun || status >= http.StatusInternalServerError {
 		line = append(line, "outcome", "failed", "reason", string(reason))
 		if status >= http.StatusInternalServerError {

@@ -81,8 +81,8 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 	}
 }
 
-// entitlements returns an entitlement for each grant that has a scope that satisfies the given need. Each entitlement holds only
-// the scopes that satisfy it. If no grant matches, entitlements returns an error.
+// entitlements returns an entitlement for each grant under which at least one scope satisfies the predicate "met". Each
+// entitlement holds only those scopes. If no grant matches, entitlements returns an error.
 //
 // Active grants come first. Among grants in the same state, those that cover more months come first, and ties go to the newest.
 // Ended grants are omitted, but if all matching grants have ended, the result is the newest one.
@@ -118,9 +118,9 @@ type usableEntitlement struct {
 	access *company.Access
 }
 
-// The method access opens vault sessions for the entitlements that satisfy the given need. On success, it returns at least one
-// entitlement, and no more than the given limit. It skips a grant that the vault rejects permanently. If a vault has an outage,
-// the call fails, because skipping the grant would leave the response silently incomplete.
+// The method access opens vault sessions for the entitlements that satisfy the predicate "met". On success, it returns at least
+// one entitlement, and no more than the given limit. It skips a grant that the vault rejects permanently. An outage at an active
+// grant's vault fails the call, because skipping that grant would leave the response silently incomplete.
 func (c *call) access(customer *customers.Customer, limit int, what string, met need) (usable []usableEntitlement, _ error) {
 	found, err := c.entitlements(customer, what, met)
 	if err != nil {

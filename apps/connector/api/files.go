@@ -32,7 +32,7 @@ type strand struct {
 	id       string // an opaque ID that applications see instead of the vault's URL
 }
 
-// strands returns the strands that are covered by any scope that satisfies the given need. If the query names a strand, only that
+// strands returns the strands covered by a scope that satisfies the predicate "met". If the query names a strand, only that
 // strand is returned. Finding no strand is an error.
 func (c *call) strands(customer *customers.Customer, what string, met need) (found []strand, _ error) {
 	usable, err := c.access(customer, all, what, met)

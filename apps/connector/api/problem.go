@@ -116,7 +116,8 @@ func (c *call) refuse(err error) {
 
 	p := c.problem(err)
 	if p.Status >= http.StatusInternalServerError {
-		// This call also adds a request ID to the response. The access log includes that ID.
+		// The access log records this failure. SuppressFailureLog also adds a request ID to the response, and the access log
+		// includes that ID.
 		requestlog.SuppressFailureLog(c.w)
 	}
 	if p.RetryAfter > 0 {

@@ -119,14 +119,14 @@ func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *compan
 }
 
 // endIfVoided revokes a permission if the company's own verified record shows that the company was sold or lost its
-// accreditation. A vault's word is not enough.
+// accreditation. It does not trust a vault's report of either event.
 func (s *Store) endIfVoided(ctx context.Context, held *Permission) (voided bool, _ error) {
 	why := s.company.Voided(ctx, held.stored())
 	if why == "" {
 		return false, nil
 	}
 	return true, s.db.update(ctx, func(t *tx) {
-		// If the expiry is in the future, c.end uses the current time instead.
+		// c.end caps the end time at the current time, so the permission ends now unless its grant has already expired.
 		t.editGrant(held.ref(), func(c *account, p *Permission) { c.end(p, Revoked, why, p.ExpiryTime()) })
 	})
 }
@@ -200,8 +200,8 @@ func (s *Store) release(ctx context.Context, application string, passport regist
 
 	ctx, cancel := context.WithTimeout(ctx, giveUpTime)
 	defer cancel()
-	// Try to give up the grants now. The GiveUpGrant job does not know the passport ID, so it cannot follow a grant to its
-	// successor.
+	// Try to give up the grants now. The GiveUpGrant job is only a fallback: it does not know the passport ID, so it cannot
+	// follow a grant to its successor.
 	for ref, g := range released {
 		s.accesses.Invalidate(g.Name)
 		if _, err := s.company.GiveUp(ctx, g); err == nil || errors.Is(err, grant.Expired) {

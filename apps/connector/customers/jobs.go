@@ -254,9 +254,9 @@ func (q JobQueue) checkGrant(ctx context.Context, j Job) error {
 }
 
 const (
-	// endGrantTimeout limits one attempt. It is longer than the timeout of a direct dial, so that a dead host causes a dial
-	// error. It is shorter than the request timeout, so that it expires first when a gate is slow. A slow gate is therefore not
-	// mistaken for a dead one.
+	// endGrantTimeout limits one attempt, and lets endGrant tell a dead gate from a slow one. It is longer than the timeout of a
+	// direct dial, so a dead host causes a dial error first. It is shorter than the request timeout, so a slow gate hits
+	// endGrantTimeout first.
 	endGrantTimeout = 20 * time.Second
 
 	// endGrantRetries allows about a day of retries. Without a limit, a vault that only returns errors could hide a revocation.

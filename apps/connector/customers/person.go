@@ -201,7 +201,7 @@ func (c *account) signIn(key jws.Multikey) {
 func (c *account) admit(a AddCustomerParams) (id string) {
 	p := c.permissionOf(a.Grant)
 	switch {
-	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login counts as new consent
+	case p == nil, p.State == Revoked && p.Grant != a.Grant.Name && a.Key != "": // a login with a revoked grant's successor is new consent
 		c.makeRoom()
 		sum := sha256.Sum256([]byte(a.Grant.Name))
 		id = "prm_" + hex.EncodeToString(sum[:12])
@@ -310,8 +310,8 @@ func (c *account) recheckWithin(p *Permission, wait time.Duration) {
 // applyPassport applies the passport's status. The status must come from a proof that was requested at or after the given time.
 //
 // If the passport is not active, each live permission is suspended. A permission gets a deletion deadline only once the passport
-// has ended permanently. If the passport is active again, each such permission resumes, and a job checks the permission's grant
-// at the vault.
+// has ended permanently. If the passport is active again, the permissions that were suspended for that reason resume, and a job
+// checks their grants at the vault.
 func (c *account) applyPassport(holder PassportStatus, asked time.Time) {
 	active := holder.Record != nil
 	for i := range c.Permissions {

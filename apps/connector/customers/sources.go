@@ -88,7 +88,7 @@ type FeedPage struct {
 	Receipts            []*grant.Receipt // already verified by the caller
 	WithInvalidReceipts []grant.Name     // grants whose receipts are invalid, for example after a key was stolen
 	Changed             []grant.Name     // grants whose data has changed
-	Origins             []vault.Origin   // the gate's unverified statements about revoked successors
+	Origins             []vault.Origin   // the unverified holder and predecessor of each revoked successor grant
 	Reset               bool             // the gate has lost entries that the connector had already read
 }
 
@@ -101,7 +101,7 @@ var ErrPageAlreadyApplied = errors.New("another connector instance has already s
 // resumes the same page where it stopped. If the page has gained entries meanwhile, EventChanged may be raised again.
 func (s FeedCursorStore) ApplyFeedPage(ctx context.Context, provider registry.ID, feedPage FeedPage) error {
 	steps := feedPage.steps(provider)
-	// The ID includes the counts, so that it changes if a receipt has become invalid since the page was last read.
+	// id identifies the page. It includes the counts, so that it changes if a receipt has become invalid since the last read.
 	id := fmt.Sprintf("%s %d %d", feedPage.Next, len(feedPage.Receipts), len(steps))
 
 	for done := 0; ; {

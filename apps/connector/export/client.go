@@ -24,9 +24,9 @@ import (
 // stallLimit is the timeout for a stalled connector. It is longer than the connector's own timeout for a vault.
 const stallLimit = 3 * api.DefaultStallTimeout
 
-// get sends a GET request to the connector's API. If the status is 200, it passes the response to the callback. For any other
-// status, it returns the API's ProblemDetails. If it returns an error, the whole export is aborted. A response with an unexpected
-// media type is assumed to come from a proxy.
+// get sends a GET request to the connector's API. If the status is 200, it passes the response to the callback. Otherwise it
+// returns the API's ProblemDetails. A non-nil error aborts the whole export. A response that has neither the expected media type
+// nor a ProblemDetails, such as a proxy's error page, is such an error.
 func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 	take func(*http.Response) error) (*api.ProblemDetails, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.API+path+"?"+query.Encode(), nil)

@@ -17,9 +17,9 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Anyone can invalidate a login with a wallet response that no passport has signed (see Provider.burn), and each invalidation
-// writes a row. These rate limits keep the number of such rows below about 16,000 per connector. Each pair is a rate per second
-// and a burst size.
+// Anyone can invalidate a login by sending an unsigned wallet response (see Provider.burn), and each invalidation writes a row.
+// These rate limits keep the number of such rows below about 16,000 per connector. Each pair is a rate per second and a burst
+// size.
 const (
 	burnRate, burnBurst       = 1.0 / 60, 10 // per client address
 	allBurnRate, allBurnBurst = 2, 400
@@ -96,8 +96,8 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	// As for a normal sign-in, the lookup must see a key that was just added. If the registry is late in publishing a change, the
-	// lookup returns the previous keys.
+	// As for a normal sign-in, the lookup is linearizable, so that it sees a key that was just added. Setting Late makes it fall
+	// back to the previous keys, instead of failing, if the registry is slow to publish a change.
 	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
 	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {

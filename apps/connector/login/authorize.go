@@ -281,7 +281,8 @@ func (p *Provider) choose(w http.ResponseWriter, r *http.Request, keys *keySet) 
 	return p.toWallet(w, r, keys, l, wallet, "")
 }
 
-// toWallet redirects the browser to the wallet with the signed request. The value of "hint" is appended to the link.
+// toWallet redirects the browser to the wallet with the signed request. The "hint" argument holds extra parameters for the
+// wallet's URL, such as "&returning=1".
 func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet, l *login, wallet, hint string) error {
 	state, err := keys.encrypt(asState, l.ID)
 	if err != nil {

@@ -13,8 +13,8 @@ const (
 	cookieLogin  = "dcann-login-"
 	cookieWallet = "dcann-wallet" // the last chosen wallet's address
 
-	// cookieWorked is present if the last login succeeded. Each login starts by deleting this cookie. If a login fails because
-	// the holder declines or the wallet is gone, the next login therefore shows the choice of wallets again.
+	// cookieWorked is present if the last login succeeded, and lets the next login skip the wallet chooser. Each login starts by
+	// deleting it, so the chooser appears again after a failed login, as when the holder declines or the wallet is gone.
 	cookieWorked = "dcann-worked"
 
 	walletMemory = 365 * 24 * time.Hour

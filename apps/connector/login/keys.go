@@ -70,7 +70,7 @@ func (k *keyring) current(ctx context.Context) (*keySet, error) {
 	}
 
 	s, err, _ := k.loading.Do("", func() (any, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // shared with other requests
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // other requests wait for this load too
 		defer cancel()
 
 		s := &keySet{read: now}

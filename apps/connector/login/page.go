@@ -151,7 +151,7 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 			s = &pageError{http.StatusServiceUnavailable, "notNow", ""}
 		}
 
-		// Look up the company only for a bad request. Any other status means a flood of requests or an outage.
+		// Refresh the company's name only for a 400. Any other status means a flood or an outage, so avoid a registry lookup.
 		if s.status == http.StatusBadRequest {
 			p.refreshIdentity(r.Context())
 		}

@@ -197,8 +197,8 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 	})
 }
 
-// After a gate is restored, its grant feed rewinds. The connector must send the parameter rewind=short, or a new revocation would
-// queue behind all the old receipts.
+// After a gate is restored, its grant feed rewinds. With the parameter rewind=short, it rewinds only as far as entries may have
+// been lost. The connector must send that parameter, or a new revocation would queue behind all the old receipts.
 func TestGrantFeedRequestIncludesRewindParameter(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)

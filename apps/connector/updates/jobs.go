@@ -165,8 +165,8 @@ func (r *runner) do(ctx context.Context, j customers.Job) error {
 	return r.config.Store.JobQueue().RunJob(ctx, j)
 }
 
-// inspect fetches a grant, and saves it if it replaces a known grant or accepts an offer. Any other grant is ignored, because the
-// login that requested such a grant saves it.
+// inspect fetches a grant, and saves it if it replaces a known grant or accepts an offer. It ignores any other grant, because
+// such a grant was requested by a login, and that login saves it.
 func (r *runner) inspect(ctx context.Context, ref customers.GrantRef) error {
 	queue := r.config.Store.JobQueue()
 	if held, err := queue.IsGrantInUse(ctx, ref); held || err != nil {

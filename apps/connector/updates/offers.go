@@ -70,9 +70,9 @@ func (o *offers) mount(mux *http.ServeMux) {
 	}
 }
 
-// The method "returned" handles the browser's redirect back from the wallet. It treats the request as a notice, because not every
-// gate sends notices. None of the request's parameters are forwarded to the application, because anyone can craft this URL and
-// send it to another person.
+// The method "returned" handles the browser's redirect back from the wallet. Not every gate sends notices, so the redirect also
+// triggers a read of the provider's grant feed, as a notice would. None of the request's parameters are forwarded to the
+// application, because anyone can craft this URL and send it to another person.
 func (o *offers) returned(w http.ResponseWriter, r *http.Request) {
 	offer, ok := o.byID[r.PathValue("id")]
 	if !ok {

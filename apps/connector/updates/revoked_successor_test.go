@@ -105,7 +105,8 @@ func TestSuccessorRevocationIsReportedWithoutOldVault(t *testing.T) {
 	}
 }
 
-// The runner drops a job that keeps failing, but dropping the job must not lose a revocation.
+// The old vault keeps failing, so the successor's revocation cannot be confirmed there. After about a day of retries, the
+// connector must revoke the permission anyway, and date the deletion deadline from the original revocation.
 func TestLongOutageDoesNotPostponeDeletionDeadline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

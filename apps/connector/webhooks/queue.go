@@ -13,7 +13,7 @@ import (
 
 // First attempts and retries have separate workers, so that failing customers do not delay the others.
 const (
-	// workers is the number of workers for first attempts. Retries have their own workers, of the same number.
+	// workers is the number of workers for first attempts, and also the number of workers for retries.
 	workers = 32
 	// minRetries is the lowest limit on concurrent retries. The limit doubles after a success and halves after a failure.
 	minRetries = 4
