@@ -307,7 +307,7 @@ func testUsedCodeAfter(t *testing.T, loss string) {
 	s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, used.Code)))
 	s.equal("the redemption in the backup", must(s.vault.Gate.CustomerManager().InvitationRedeemer(ctx, early.ID)), s.alice.ID)
 
-	if loss == "restore without journal" { // any code may have been used, so all must be reissued
+	if loss == "restore without journal" { // the gate cannot know which codes were used, so all must be reissued
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(thief, open.Code)))
 		open = s.inviteTo("2", "a/2")
 	} else {

@@ -181,7 +181,7 @@ func TestUnknownGateURLsDoNotCauseLookupFlood(t *testing.T) {
 			t.Errorf("20 unknown audiences caused %d lookups, want at most 2", lookups)
 		}
 
-		// Despite the limit on lookups, the gate notices a real move within the same second.
+		// Despite the limit on lookups, the gate notices a real change of URL within the same second.
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
 		s.vault.PublishChanges()
 		s.equal("status", s.tokenStatus(newURL, newURL), http.StatusOK)

@@ -47,7 +47,7 @@ func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
 					if id == s.alice.ID {
 						s.wantReason(c.want, err)
 					} else {
-						s.noError(err) // the listing looks up only holders
+						s.noError(err) // EachFolder looks up holders, but not companies
 					}
 
 					// Once an up-to-date node responds, the grant works again.

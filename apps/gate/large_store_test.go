@@ -211,7 +211,7 @@ func (b slowBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser, er
 	return b.Blobs.Open(ctx, name)
 }
 
-// The vault has 122 files: a.txt, cut, and 120 more. Each takes a second to open, so 64 workers need two seconds.
+// The vault has 122 files: "a.txt", "cut", and 120 more. Each takes a second to open, so 64 workers need two seconds.
 func TestLargeVaultIsCheckedInParallel(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onDirectory(t)

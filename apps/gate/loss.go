@@ -22,7 +22,7 @@ const (
 )
 
 // consentLife is how long Config.AcceptLoss stays valid. To prevent reuse of the setting, the gate records each use in the store.
-// If the store itself is lost, this time limit still prevents reuse.
+// That record is lost if the store is lost, and then only this time limit prevents reuse.
 const consentLife = 24 * time.Hour
 
 // usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.

@@ -23,7 +23,7 @@ import (
 )
 
 // auditedTransport connects a gate to the registry, and adds an auditor's cosignature to each bundle (the proof of a record).
-// After a call of auditedTransport.fail, the given transportFault writes the responses for the given record.
+// Call its fail method to make a transportFault write the responses for one record.
 type auditedTransport struct {
 	auditor *witness.Cosigner
 	next    http.RoundTripper

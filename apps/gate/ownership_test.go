@@ -143,7 +143,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.noError(restored.PromoteRestoredStore(ctx))
 	s.noError(restored.RunMaintenance(ctx))
 	s.wantWarning(restored, "dcann gate promote", false)
-	// The file is an orphan. The gate keeps it, because it may be the holder's only copy.
+	// The file "late" is an orphan. The gate keeps it, because it may be the holder's only copy.
 	s.equal("stored files", s.storedFiles(), "late")
 }
 

@@ -45,7 +45,7 @@ func TestRestorePausesGrantsUnlessJournalsAreComplete(t *testing.T) {
 		s.start(s.withNewJournal(s.vault.Config))
 		s.AdvanceClock(2 * time.Hour)
 
-		// The backup has two live grants. No heartbeat has recorded the journal's last entries.
+		// The backup has two live grants. It is made before a heartbeat has recorded the journal's latest size.
 		s.giveGrant(nil)
 		revokedLater := s.giveGrant(nil)
 		short := s.journalAfterRevocation()

@@ -57,14 +57,15 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 	if loss != nil {
 		err = g.consent.check(g.now(), []rollback.MissingData{*loss})
 	} else if g.config.Upstream != nil && !g.consent.at.IsZero() && g.consent.parts == nil {
-		// Assume that the loss concerns the upstream's files, because the startup checks cannot detect such a loss.
+		// The operator has accepted a loss without naming a part. Assume that it is the upstream's files, because the startup
+		// checks cannot detect their loss.
 		g.consent.parts = []string{PartFiles}
 	}
 	if err != nil {
 		return err
 	}
 
-	// A full disk must not keep the gate from serving.
+	// claimFiles writes to the store, which may be full. That must not keep the gate from serving, so only log such errors.
 	if err := g.claimFiles(ctx); errors.Is(err, ErrDataMissing) {
 		return err
 	} else if err != nil {
@@ -152,8 +153,8 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewTokenSecret()
 			t.Put(rows.KeyGate, storeRow)
-			// Owning a restored store does not let this gate delete files: the row at rows.KeyCopy still forbids deletions at all
-			// gates.
+			// Add this gate to the store's owners. That does not let it delete a restored store's files, because the row at
+			// rows.KeyCopy still forbids deletions at all gates.
 			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseCopyName(t, storeRow.StoreID()))
 		}
 

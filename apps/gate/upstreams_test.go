@@ -199,8 +199,8 @@ func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	return vault.RevisionIn(answer.Header)
 }
 
-// checkRevisions checks that an overwrite gets the next number in the same series, and that a deletion removes the
-// series.
+// checkRevisions checks that an overwrite keeps the revision's random series name and increments its number, and that a deletion
+// removes the revision's row.
 func checkRevisions(s *scene) {
 	s.noError(s.put("revised.txt", "first"))
 	first := s.revision(s.holder(), "revised.txt")

@@ -20,8 +20,8 @@ type journals struct {
 	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
 	changeFiles []changeFile
-	// The field "skipped" lists the old branches that cannot be decrypted. Each is identified by the path of its last change
-	// file.
+	// The field "skipped" lists the old journal branches (see the type branch) that cannot be decrypted. Each is identified by
+	// the path of its last change file.
 	skipped    []string
 	backupTime time.Time // zero if the backup's name has no date
 }

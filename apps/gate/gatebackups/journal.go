@@ -119,7 +119,8 @@ func (t changeFileTree) before(end position) iter.Seq[changeFile] {
 
 // FindChangeFileNewerThanJournal returns the name of a change file with entries that the live journal lacks, or "" if there is
 // none. It checks the files in fileNames, and the one from uptime.RollbackEvidenceFile. It skips files that are from another
-// timeline or are dated in the future. It also skips a file if uptime.IsExpectedBackupTime accepts the file's time.
+// timeline or are dated in the future. It also skips files dated within a recorded run of the gate, or no later than an accepted
+// loss (uptime.IsExpectedBackupTime).
 func FindChangeFileNewerThanJournal(fileNames []string, journal io.ReaderAt, origin backups.JournalOrigin, uptime *lastbackup.UptimeHistory) string {
 	files := append(backups.FilesFromNames(fileNames...), backups.File{Name: uptime.RollbackEvidenceFile()})
 	changeFiles := backups.FilterJournalChangeFiles(backups.ParseJournalChangeFiles(files), func(p changeFile) bool {

@@ -211,7 +211,7 @@ func TestJournalGapIsReportedAndRefilled(t *testing.T) {
 			f.expect("first 00:04 123")
 
 			check(t, fault(whole))
-			f.expect("first 00:00 ") // the copy's time is zero, so the operator cannot accept it
+			f.expect("first 00:00 ") // the copy's time is zero, so --accept-journal-copy cannot mark it as complete
 			f.copy(firstGate, "123")
 			f.expect("first 00:05 123")
 		})
@@ -276,7 +276,7 @@ func TestJournalOfStoppedGateIsSavedOnlyIfItGrew(t *testing.T) {
 
 	stopped := JournalSource{Origin: firstGate, Stopped: true}
 	f.save(stopped, "12")
-	f.save(stopped, "12") // the journal has not grown, so the timeline must not be extended
+	f.save(stopped, "12") // the journal has not grown, so no change file is stored
 	f.expect("first 00:02 12")
 }
 

@@ -362,8 +362,8 @@ func (p *RestorePlan) accepts(copied time.Time) bool {
 }
 
 // The method distrusts reports whether a journal file must be treated as incomplete. A file is incomplete if it is a plain copy,
-// or if it lacks entries that a stored copy has. Length is no guide: a rolled-back journal may have grown longer than the stored
-// copy. The operator can override the result with AcceptJournalCopyFlag.
+// or if it lacks entries that a stored copy has. Comparing lengths is not enough: a rolled-back journal may have grown longer
+// than the stored copy. The operator can override the result with AcceptJournalCopyFlag.
 func (p *RestorePlan) distrusts(live *os.File) bool {
 	id, _ := ReadJournalIDFrom(live) // if the file is not a journal, the replay will report the error
 	return slices.ContainsFunc(p.AllJournalCopies(), func(c JournalCopy) bool { return c.ID == id && !p.accepts(c.Time) })

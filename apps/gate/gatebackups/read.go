@@ -134,7 +134,7 @@ type unreadableChangeFile struct {
 	err error
 }
 
-// withoutContent turns p into an empty change file, which records only the journal's position at p's time.
+// withoutContent turns p into an empty change file, which records only how far the journal had grown at p.Time.
 func withoutContent(p changeFile) changeFile {
 	p.Whole = false
 	p.Previous = p.End
@@ -185,7 +185,8 @@ func (js *journals) verifyChangeFiles(ctx context.Context, in *backups.Input, ch
 
 	for i, f := range backups.PrefetchFiles(ctx, backups.FilesOf(changeFiles)) {
 		p := changeFiles[i]
-		// The file was not prefetched, which may mean that the stored object is corrupt.
+		// The file was not prefetched, which may mean that the stored object is corrupt. Name the files that could replace it, so
+		// that a failing download can be abandoned early.
 		if f.NeedsDownload() {
 			f = f.WithSubstitutes(js.detour(p))
 		}
@@ -229,7 +230,8 @@ func copyChangeFile(ctx context.Context, in *backups.Input, w io.Writer, f backu
 
 // openCopy returns a reader for each version of a journal: more than one if the journal was rolled back. The caller closes them.
 func openCopy(ctx context.Context, in *backups.Input, c JournalCopy) (versions []io.ReadCloser) {
-	// Return an empty journal. The restore then notices the loss, even if the backup does not mention this journal.
+	// If no branch is usable, return an empty journal. The restore then notices that entries may be missing, even if the backup
+	// does not mention this journal.
 	if len(c.branches) == 0 {
 		return []io.ReadCloser{io.NopCloser(strings.NewReader(emptyJournal(c.ID)))}
 	}

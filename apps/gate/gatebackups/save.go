@@ -72,7 +72,7 @@ func BackUpJournalChanges(ctx context.Context, output *backups.Output, journal J
 	if err != nil {
 		return "", err
 	}
-	// Continue even if this check fails, because a blocked or unavailable gate may have new revocations.
+	// Ignore a failure of this check. A gate that is blocked or unavailable may still have new revocations to back up.
 	_ = to.CheckServerForRollback(backups.FilesOf(stored))
 
 	onlyGrowth := journal.Stopped || journal.Incomplete

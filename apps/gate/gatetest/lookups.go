@@ -35,8 +35,8 @@ func (u *underWay) between(f func()) error {
 	}))
 }
 
-// countedTrust counts each lookup as in flight until its context ends. It ignores contexts without a deadline, which live as long
-// as the resolver.
+// countedTrust counts each lookup as in flight until its context ends. A context without a deadline is not counted, because it
+// lives as long as the resolver.
 type countedTrust struct {
 	resolver.Trust
 	underWay *underWay

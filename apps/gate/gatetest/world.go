@@ -128,7 +128,7 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 
 	w.mu.Lock()
 	w.lookups[registry.ID(id)]++
-	// Seal again, as a real registry does. Otherwise slow tests would get stale proofs.
+	// Like a real registry, publish new seals periodically. Otherwise slow tests would get stale proofs.
 	if !w.inBubble && time.Since(w.sealed) > time.Minute {
 		w.seal()
 	}

@@ -150,7 +150,7 @@ func (d *CustomerDepartureChecker) lookUp(ctx context.Context, id registry.ID) *
 // one of their folders. A departure or return is recorded at the time of the record's last update.
 func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRecord, now time.Time) error {
 	at := holder.Updated
-	if at.Unix() <= 0 { // an erased passport has no history
+	if at.Unix() <= 0 { // an erased passport has no time of last update
 		at = now
 	}
 

@@ -59,7 +59,7 @@ type InvitationRow struct {
 	Folders                  []InvitedFolder `cbor:",omitempty"`
 }
 
-// readInvitation reads an invitation's row, and calls expireIfInDoubt on it.
+// readInvitation reads an invitation's row. It returns the row as expired if a restore may have lost the invitation's redemption.
 func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
 	found = t.Get(rows.PrefixInvitationInfo+hash, &row)
 	row.expireIfInDoubt(t)

@@ -76,7 +76,7 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		// Make sure that the creation time is later than the last restore.
+		// Redeem rejects an invitation that predates a restore or rollback with a missing journal, so date this one later.
 		row.Created = max(row.Created, rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()+1)
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}

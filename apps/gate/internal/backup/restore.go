@@ -230,7 +230,7 @@ func (r *restore) begin(ctx context.Context) error {
 			"restore into a new directory or an empty database")
 	}
 
-	// Check that no gate is using the bucket. In a migration, the old read-only gate may still be running.
+	// Check that no gate is using the bucket. A migration tolerates a read-only gate, since the old gate may still be running.
 	err = ownership.CheckBucketNotInUse(ctx, r.blobs, h.Provider, func(m ownership.Heartbeat) bool { return r.migrating && m.ReadOnly })
 	if errors.Is(err, ownership.ErrBucketInUse) {
 		return fmt.Errorf("%w: to test a backup, restore it with --rehearse; to replace that gate, stop it first", err)

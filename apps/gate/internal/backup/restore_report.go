@@ -115,8 +115,8 @@ func (r *restore) neededJournals(ctx context.Context, given map[string]journalIn
 			needed[id] = true
 		}
 	}
-	// The journal of the gate that made the backup is needed even without a recent heartbeat, because a full store cannot save
-	// heartbeats.
+	// The journal of the gate that made the backup is needed even without a recent heartbeat. The gate may have been running but
+	// unable to save heartbeats, because its store was full.
 	if r.backupJournal != "" {
 		needed[r.backupJournal] = true
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// rowsPerWorker is how many rows a page of the integrity check contains for each worker.
+// rowsPerWorker sets the integrity check's page size: a page has this many rows for each worker.
 const rowsPerWorker = 100
 
 // IntegrityCheck reads the content of all stored files, and records each corrupt or missing file in a damage row. It also

@@ -34,8 +34,8 @@ type checkPace struct {
 	pauses  float64 // the multiplier for each worker's pauses; 0 for full speed
 }
 
-// paceFor returns the pace for a vault of this size. Pauses take at most a quarter of the period, which leaves the rest for
-// reading.
+// paceFor returns the pace at which to check a vault of this size once per period. Pauses take at most a quarter of the period,
+// which leaves three quarters for reading files.
 func paceFor(size rows.Usage, period time.Duration) checkPace {
 	slowest := float64(size.Files)*checkPause.Seconds() + float64(size.Bytes)/checkRate
 	speedup := max(1, slowest/(period.Seconds()/4))

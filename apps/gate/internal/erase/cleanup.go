@@ -57,8 +57,9 @@ func (c *LeftoverDataCleaner) BackgroundScans() []storewalk.Pass {
 	return []storewalk.Pass{c.pass("erased-rows", rows.PrefixErasedRows), inFiles}
 }
 
-// The method pass returns the cleanup pass for the queue with this key prefix. Each run of the pass has a random string as its
-// storewalk goal. The run first tags all queued erasures with that string, and then handles only the tagged erasures.
+// The method pass returns the cleanup pass for the queue with this key prefix. Each run of the pass has a random ID, which
+// package storewalk calls the run's goal. The run first tags all queued erasures with that ID, and then handles only those
+// erasures.
 func (c *LeftoverDataCleaner) pass(name, queue string) storewalk.Pass {
 	p := storewalk.Pass{Name: name, Poll: time.Minute}
 	p.Due = func(ctx context.Context, last storewalk.PassState) (string, error) {

@@ -36,9 +36,9 @@ type erasure struct {
 	replayed bool
 }
 
-// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant may still
-// be live after the journal replay. This means that the original erasure was still waiting to verify the passport. In that case,
-// ReplayErasure removes only the files, and leaves the rest to a job.
+// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If one of the
+// customer's grants is still live after the journal replay, the original erasure was still waiting to verify the passport. In
+// that case, ReplayErasure removes only the files, and schedules a job to finish the erasure.
 func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
@@ -217,8 +217,8 @@ func (e erasure) dropAccount(t *rows.Txn) {
 			t.ForgetLeftoverFolder(e.holder, remains.Key)
 		}
 	}
-	// The original erasure may have missed a folder, so reserve all folders. For each folder that was deleted, a journal entry
-	// releases the reservation.
+	// The original erasure may have failed to delete an upstream folder, so mark all the customer's claims as reserved. If a
+	// folder was deleted, the journal has an entry that releases its claim.
 	if e.replayed {
 		for _, c := range t.FolderClaimsOf(e.holder) {
 			c.Reserved = true

@@ -20,7 +20,7 @@ func (c *LeftoverDataCleaner) origins(ctx context.Context, batch erasureBatch) (
 	set := files.NewStorageOwnerSet(c.Provider)
 	for _, w := range batch {
 		// If the store has lost writes, it may have no record that the customer joined again. The customer's newer files then
-		// look like orphans, but must be kept.
+		// look like orphans, but must be kept. In that case, match only the names from before the erasure (w.Period).
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
 		case w.Customer == "", w.Replayed && c.Deleter.UsesUpstream(): // a replay never contacts an upstream

@@ -16,7 +16,7 @@ import (
 )
 
 // A holder has one folder for each strand. A route is the folder's path, a slash and a file's name. A target (rows.FileLocation)
-// holds the holder, the folder's path and the file's name as separate fields.
+// has separate fields for the holder, the folder's path and the file's name.
 
 // Service implements the file operations that are the same for both backends: locating a file, appending a file under a grant, and
 // removing a file for the provider.
@@ -82,8 +82,8 @@ func (fs *Service) AppendFile(ctx context.Context, access *grants.Access, fileNa
 	return at, receipt, err
 }
 
-// addWithReceipt stores an appended file together with its receipt, or stores neither. If the grant has reached its limit, the
-// error is the one passed as usedUp.
+// addWithReceipt stores an appended file together with its receipt, or stores neither. If the file would exceed the grant's
+// AppendLimits, it returns the error usedUp.
 func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows.FileLocation, body *uploads.Upload,
 	usedUp error) (receipt string, _ error) {
 	content := grant.ReceiptContent{Event: grant.EventAppended, Path: a.Facts.Path, File: at.Name}

@@ -69,7 +69,7 @@ func (o *OrphanFinder) EachBlobOrFolder(ctx context.Context, position string, fn
 // eachReference calls fn with the name of every blob or folder that a row refers to.
 func (o *OrphanFinder) eachReference(ctx context.Context, fn func(name string)) error {
 	add := func(key string, value []byte) bool {
-		name := path.Base(key) // a job's subject, such as the blob of a running upload
+		name := path.Base(key) // a job's key ends in its subject, such as the blob of a running upload
 		if v, ok := damage.DecodeFileVersion(key, value); ok {
 			name = v.File.Blob
 		} else if rest, ok := strings.CutPrefix(key, rows.PrefixStrandFolder+rows.GeneratedPathPrefix+"/"); ok {

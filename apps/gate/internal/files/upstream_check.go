@@ -31,8 +31,8 @@ type UpstreamFolders struct {
 // the check.
 const maxFolders = 16
 
-// maxFolderRows limits how many rows one data-loss check reads. After an accepted loss, every row may be obsolete, so the scan
-// needs a bound.
+// maxFolderRows limits how many rows one data-loss check reads. The check skips rows from before an accepted loss, so without a
+// limit it might read every row.
 const maxFolderRows = 10 * rows.PageSize
 
 // ExpectedUpstreamFolders returns up to maxFolders folders that the upstream should have.

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// These constants set how long a test result is cached. The result is kept only in memory, since a restart often changes the
-	// upstream. A failure expires quickly, so that a repair needs no restart.
+	// These constants set how long a test result is cached. The result is kept only in memory, because a restarted gate often has
+	// a changed upstream. A failure expires quickly, so that the gate notices a repair without a restart.
 	keepPassedTest = 7 * 24 * time.Hour
 	keepFailedTest = time.Minute
 
@@ -66,8 +66,8 @@ type cachedTest struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	// The field "paging" is the largest listing size that was tested. It prevents a quick test from clearing the failure of a
-	// full test.
+	// The field "paging" is the number of files with which listings are tested. It never decreases, so that a quick test cannot
+	// clear the failure of a full test.
 	paging int
 }
 
@@ -101,7 +101,7 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 	err := u.Vault.VerifyListAndDelete(ctx, folder, paging)
 	if err == nil || errors.Is(err, upstream.ErrNoListing) {
 		u.Tester.failed.Store(false)
-		// Cache this result only briefly. The upstream's listings may be enabled at any time, and this test was cheap.
+		// Cache ErrNoListing only briefly. The upstream's listings may be enabled at any time, and the test is cheap to repeat.
 		if err != nil {
 			return keepFailedTest, err
 		}

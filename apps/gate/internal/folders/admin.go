@@ -132,7 +132,8 @@ func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.
 	return nil
 }
 
-// hasFolder reports whether a passport has exactly this folder, or a claim on it. A folder that 0.21.0 assigned has no claim.
+// hasFolder reports whether a passport has exactly this folder, or a claim on it. Checking claims is not enough, because release
+// 0.21.0 assigned folders without recording a claim.
 func hasFolder(t *rows.Txn, passport registry.ID, folder string) bool {
 	matches := func(p rows.Folder) bool { return p.Deleted == "" && t.UpstreamFolderName(p.Path) == folder }
 	return t.ClaimOnFolder(passport, folder).IsInForce() || slices.ContainsFunc(t.FoldersOf(passport), matches)

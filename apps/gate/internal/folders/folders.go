@@ -241,7 +241,8 @@ func (ps *Service) Delete(ctx context.Context, holder registry.ID, strandID, fol
 	if !errors.Is(err, files.ErrFilesMayRemainUpstream) {
 		return err
 	}
-	// This request is a retry, and the first attempt has already warned the holder. Succeed, so that the wallet drops the strand.
+	// If the folder was already deleted, this request is a retry, and the first attempt has warned the holder that files may
+	// remain. Succeed, so that the wallet drops the strand.
 	if p.Deleted != "" {
 		return nil
 	}
@@ -284,14 +285,14 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 
 	err := ps.Store.Update(ctx, p.Holder, func(t *rows.Txn) error {
 		a := t.Account(p.Holder)
-		done = a.Day == before.Day && a.Deposits == before.Deposits // the daily count of new grants is unchanged
+		done = a.Day == before.Day && a.Deposits == before.Deposits // true if no grant was deposited meanwhile
 		if current, ok := t.FolderOf(p.Holder, p.Path); ok && done {
 			entry := journal.NewEntry(current, journal.EntryDelete, "")
 			entry.Version = by // for a folder, this field records who deleted it
 			current.Act = journal.QueueEntryWithNextCounter(t, p.Holder, ps.Now(), entry)
 			ps.Trash.DeleteFolder(t, current, by)
 		} else if p.Deleted != "" && by == journal.DeletedByMove && !a.Erasing {
-			// An earlier deletion of the folder may have failed at the upstream.
+			// The folder is already deleted, but that deletion may have failed at the upstream, so record that files may remain.
 			t.RecordLeftoverFolder(p.Holder, t.UpstreamFolderName(p.Path), rows.LeftByMove)
 		}
 
@@ -333,7 +334,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, folderPath string) err
 			return nil
 		}
 
-		if !trash.HasTrashedFiles(t, current) { // none of the folder's files is in the trash
+		if !trash.HasTrashedFiles(t, current) {
 			ps.Trash.PurgeFolderBatch(t, current)
 			accounts.MarkAwayIfNoFolders(t, p.Holder, ps.Now())
 		}

@@ -108,7 +108,7 @@ func (r *AcceptanceRenewer) visitFolder(ctx context.Context, key string) error {
 	return r.Store.Update(ctx, registry.ID(passport), func(t *rows.Txn) error {
 		if failure == nil {
 			t.Delete(rows.PrefixUnaccepted + key)
-		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.RawValue)) { // a folder without this row was erased meanwhile
+		} else if t.Get(rows.PrefixHolderFolder+key, new(rows.RawValue)) { // schedule no retry if the folder was erased meanwhile
 			t.Put(rows.PrefixUnaccepted+key, true)
 		}
 		return nil
@@ -130,8 +130,8 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 		return err
 	}
 
-	// A registry in another country does not know the provider's keys, so only a lookup in both countries shows which acceptances
-	// are void.
+	// A registry in another country does not know the provider's keys, so it cannot tell which acceptances are void. To find out,
+	// resolve the passport together with its providers' records.
 	if holder.Home != r.Provider.ID.Country() {
 		both, err := r.Lookups.LookUpPassportAndProviders(ctx, p.Holder)
 		if err != nil {

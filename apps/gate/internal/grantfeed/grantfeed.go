@@ -183,7 +183,7 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 	if !lost && !receiptLost {
 		return c
 	}
-	if !lost { // a migration loses only the receipts of revocations at the read-only gate
+	if !lost { // no loss is recorded, so a migration lost the receipt of a revocation at the read-only gate
 		var storeRow rows.StoreInfo
 		t.Get(rows.KeyGate, &storeRow)
 		from = time.UnixMicro(storeRow.Migrated).Unix()

@@ -159,8 +159,8 @@ func (ac *AccessChecker) AuthorizeAnonymousRead(ctx context.Context, filePath st
 	return nil, refusal
 }
 
-// ReauthorizeInTxn repeats the check inside a transaction, since other requests may have changed the rows. If the caller has
-// locked the holder's passport, no revocation or other access can come between this check and the receipt.
+// ReauthorizeInTxn repeats the access check inside a transaction, since other requests may have changed the rows. If the caller
+// holds the holder's lock, no revocation or other access can happen between this check and the writing of the receipt.
 func (ac *AccessChecker) ReauthorizeInTxn(t *rows.Txn, a *Access) error {
 	a.Row = rows.Grant{}
 	a.Facts.Accesses = grant.Accesses{}

@@ -44,7 +44,7 @@ func ReleaseFolderClaim(t *rows.Txn, passport registry.ID, folder string, now ti
 }
 
 // ReplayFolderClaim stores a claim from the journal, unless the store already has that claim or a newer one. A store that lost
-// the claim has also lost the folder's other rows, so the replayed claim must reserve the folder itself.
+// the claim has also lost the folder's other rows, so a claim that is in force is stored with Reserved set.
 func ReplayFolderClaim(ctx context.Context, s rows.Store, c rows.FolderClaim) (changed bool, _ error) {
 	var stored rows.FolderClaim
 	if _, err := s.Read(ctx, c.Key(), &stored); err != nil || stored.Counter >= c.Counter {

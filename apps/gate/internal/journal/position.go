@@ -56,7 +56,7 @@ func (j *File) ResumeOffset(p ReplayPosition) int64 {
 		return 0
 	}
 
-	// The restore may have seen only the beginning of the last line.
+	// The restore may have read only the beginning of the last line, so resume before that line.
 	end := bytes.LastIndexByte(tail, '\n')
 	if end < 0 {
 		return 0

@@ -62,7 +62,7 @@ func (s *IssuerSelector) IssuerForRequest(r *http.Request) Issuer {
 	switch {
 	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // only for metadata: otherwise a proxy that rewrites Host would slow every request
+	case isMetadata && chosen.host != host: // check Host only here, or a proxy that rewrites it would slow every request
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)

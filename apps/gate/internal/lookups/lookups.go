@@ -53,8 +53,8 @@ type ResolvedRecord struct {
 	former resolver.FormerEndpoint // the provider's previous URL, if the URL has changed
 
 	log   string // the origin of the log that proved the record
-	mark  []byte // the record's summary, from resolver.Resolver.Mark
-	since []byte // the summary from the earlier log that the record was checked against
+	mark  []byte // the resolver's summary of what it has proved about the record (resolver.Resolver.Mark)
+	since []byte // the mark from before a registry restore, if the record was checked against one
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 	Missing    bool // the registry lacks a record that this provider's gates once verified
@@ -285,7 +285,8 @@ func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *Resol
 
 // ResolveAndCache queries the underlying resolver, and caches the result. If skipCache is set, that resolver bypasses its own cache.
 func (ps *Resolver) ResolveAndCache(ctx context.Context, id registry.ID, skipCache bool) *ResolvedRecord {
-	// While a record's version is unchanged, only the time of its proof advances, which is not worth a write on every lookup.
+	// While a record's version is unchanged, only the time of its proof advances. Write that time to the store at most this
+	// often.
 	const storeEvery = 10 * time.Minute
 
 	p := ps.find(ctx, id, skipCache, storeEvery)

@@ -25,7 +25,8 @@ func lostChange(id registry.ID) *grant.Error {
 	return grant.Errorf(grant.Unverifiable, "the registry has lost a change of %s in a restore: its author must sign it again", id)
 }
 
-// The method resolve queries the resolver for p's record, and sets p.log, p.mark and p.since.
+// The method resolve queries the resolver for p's record, and sets p.log, p.mark and p.since. If the registry was restored after
+// the account stored its mark, the record is also checked against that mark.
 func (ps *Resolver) resolve(ctx context.Context, p *ResolvedRecord, fresh bool) (*resolver.Result, error) {
 	// The deadline applies only to the resolver, and not to the store. When the deadline passes, the resolver returns its last
 	// proof. The gate then still needs time to check that proof against the store.

@@ -165,9 +165,9 @@ func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database keeps the original's store ID, so the ID in the heartbeat proves nothing. However, the heartbeat's writer
-	// may really share this store. In that case, the writer will add this gate to the store's owners. Stop watching the heartbeat
-	// as soon as this gate is an owner.
+	// A copied database keeps the original's store ID, so the heartbeat's store ID does not show whether its writer shares this
+	// store. If the writer does share it, the writer will add this gate to the store's owners. Stop watching the heartbeat as
+	// soon as this gate is an owner.
 	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -193,7 +193,7 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 }
 
 // DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. Such a copy lists the
-// gate as an owner, but lacks the commit named in the bucket's heartbeat.
+// gate as an owner, but its commit stamp is older than the one in the bucket's heartbeat.
 //
 // Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
 func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat Heartbeat) {
