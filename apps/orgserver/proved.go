@@ -24,13 +24,13 @@ import (
 	"github.com/dcann/dcann/resolver/telemetry"
 )
 
-// OpenAfterKeyIsVerified wraps an OpenAppFunc. The wrapped function does not run until the organisation's verified record lists the
-// server's signing key. Until then, requests get status 503.
+// OpenAfterKeyIsVerified wraps an OpenAppFunc, so that it runs only once the organisation's verified record lists the server's
+// signing key. Until then, requests get status 503.
 //
 // The wrapper also sets Server.Resolver and counts public requests. A positive requestsPerSecond limits each client address to
 // that many requests per second.
 //
-// The wrapped function returns AppHooks. The wrapper uses only the fields Public, Admin, Run, Close, Checks and Describe.
+// Of the AppHooks that the wrapped function returns, only Public, Admin, Run, Close, Checks and Describe are used.
 func OpenAfterKeyIsVerified(open OpenAppFunc, requestsPerSecond float64) OpenAppFunc {
 	return (&proved{openRole: open, rate: requestsPerSecond}).open
 }

@@ -90,8 +90,8 @@ func (s *Shop) Handler() http.Handler {
 	return httpservice.NoStoreByDefault(http.NewCrossOriginProtection().Handler(mux))
 }
 
-// The fail method shows an error page. It also ends the session if a device has been removed from the passport. That can be the
-// device that signed in, or the device that signed the grant.
+// The fail method shows an error page. It also ends the session if the device that signed in, or the device that signed the
+// grant, has been removed from the passport.
 func (s *Shop) fail(w http.ResponseWriter, r *http.Request, p Page) {
 	if errors.Is(p.Err, grant.KeyGone) {
 		s.endSession(w, r)

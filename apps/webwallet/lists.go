@@ -81,7 +81,7 @@ func (p *providerLists) of(c resolverserver.ServedCountry) (_ []provider, comple
 	if done := l.done; done != nil {
 		l.asked = cmp.Or(l.asked, time.Now())
 		wait := listWait - time.Since(l.asked)
-		// The scan is slow, so serve the cached list. Waiting would delay the other countries.
+		// If the last scan was slow, serve the cached list at once. Waiting would also delay the lists of the other countries.
 		if l.took >= listWait && l.age() <= listOutdated {
 			wait = 0
 		}

@@ -45,8 +45,8 @@ type Store struct {
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that WipeDeletedValues can wait for them
 
 	mu sync.Mutex
-	// The field "open" is the group whose transaction is open. It is non-nil only while another Update is waiting to join the
-	// group.
+	// The field "open" is the group whose transaction is open. When mu is released, the field is nil unless another Update is
+	// waiting to join the group.
 	open    *group
 	closing bool
 
@@ -63,7 +63,7 @@ func Open(path string) (*Store, error) {
 		return nil, fmt.Errorf("%s is damaged (%w): move it away, and restore a backup", path, err)
 	}
 
-	// Without NoFreelistSync, bbolt would write a missing freelist at once, which fails on a full disk.
+	// If the file lacks its freelist, bolt.Open would write one, and so fail on a full disk. NoFreelistSync prevents that write.
 	options := &bolt.Options{
 		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoFreelistSync: true, InitialMmapSize: mapSize(path),
 	}

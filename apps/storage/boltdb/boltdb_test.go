@@ -89,8 +89,8 @@ func TestConcurrentUpdatesAreCommittedTogether(t *testing.T) {
 		t.Errorf("got %d failed Updates, want 10", failed)
 	}
 
-	// Each word is a key followed by its value. "kept" has the first Update's value, and only the even-numbered Updates have left
-	// a row.
+	// Each word of want is a key followed by its value. The row "kept" has the first Update's value, 1. Of the queued Updates,
+	// only the even-numbered ones have added a row.
 	if want := "kept1 n10 n12 n14 n16 n18 n2 n20 n4 n6 n8 "; rows != want {
 		t.Errorf("rows: got %q, want %q", rows, want)
 	}

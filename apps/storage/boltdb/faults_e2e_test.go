@@ -29,7 +29,8 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 		t.Fatal("the disk is not full")
 	}
 
-	// The second Update's error depends on the first Update's write. That write is never committed, so both must report ErrFull.
+	// The second Update fails with "revoked already", which is true only if the first Update's write is committed. The commit
+	// fails, so both Updates must report ErrFull.
 	for _, err := range updateInOneGroup(t, s, 1,
 		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
 		func(storage.Tx) error { return errors.New("revoked already") },

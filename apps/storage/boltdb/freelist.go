@@ -24,8 +24,8 @@ import (
 // bbolt rebuilds it by walking all pages in use.
 
 const (
-	// maxFreelist is the longest freelist, in pages, that a commit writes. With a freelist this long, a small commit writes about
-	// four times as many bytes as usual. Only Close writes a longer freelist.
+	// maxFreelist is the largest number of free pages for which a commit writes the freelist. At this limit, a small commit
+	// writes about four times as many bytes as usual. Only Close writes a longer freelist.
 	maxFreelist = 8192
 
 	// shortFreelist replaces maxFreelist during a Snapshot and on a full disk. During a Snapshot, bbolt cannot reuse the pages of

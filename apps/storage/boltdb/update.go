@@ -108,7 +108,7 @@ func (s *Store) commitIfLast() {
 	s.db.NoFreelistSync = !s.wantsFreelist()
 
 	s.committing.Store(g)
-	g.err = errors.New("the database commit was interrupted") // this error remains if bbolt panics on a damaged file
+	g.err = errors.New("the database commit was interrupted") // reported if tx.Commit panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
 	if g.err != nil {

@@ -1,7 +1,7 @@
 // Package dir keeps a gate's blobs as files in a directory:
 //
 //	format       "1"
-//	id           a random name, if the gate's database can be shared
+//	id           the directory's random ID, created only if several gates can share the database
 //	a/ … 7/      each blob under the first character of its name
 //	uploads/     blobs that are being written
 //

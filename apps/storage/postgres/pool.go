@@ -27,7 +27,7 @@ const (
 )
 
 // serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. On a standby or a
-// read-only server, the value is "standby" or "read-only". Those two kinds of server may lack the latest revocation.
+// read-only server, the value is "standby" or "read-only". The pool rejects both, because they may lack the latest revocation.
 //
 // Every read query includes this expression, because a connection pooler can switch servers behind an open connection.
 const serverIdentity = `case when pg_is_in_recovery() then 'standby'

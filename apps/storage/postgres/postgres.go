@@ -116,7 +116,8 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 	defer c.release() // closes the connection if the transaction is still open, causing a rollback
 
 	tx := &session{ctx, s.pool, c}
-	// Commit and rollback ignore the cancellation of ctx: a client that disconnects must not leave the outcome unknown.
+	// Commit and rollback ignore the cancellation of ctx. Otherwise, if the gate's client disconnected during the commit, the
+	// gate would not know whether the writes were made.
 	uncancelled := context.WithoutCancel(ctx)
 	if err := fn(tx); err != nil {
 		_ = tx.script(uncancelled, "rollback")

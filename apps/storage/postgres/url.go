@@ -136,8 +136,8 @@ func applyRest(c *pgconn.Config) error {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
 	}
 
-	// These parameters are safe to ignore. The timeout is not needed, because each statement has its own. Load balancing has no
-	// use, because only one host is the primary. The encoding does not matter, because rows are raw bytes.
+	// These parameters are safe to ignore. tcp_user_timeout is not needed, because each statement has a timeout. Load balancing
+	// does not apply, because only one host is the primary. The encoding does not matter, because rows are raw bytes.
 	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
 		takeParam(c, name)
 	}

@@ -16,7 +16,7 @@ func TestConnectorToleratesRegistryOutageForOneHour(t *testing.T) {
 		time.Sleep(55 * time.Minute)
 		f.check(f.read())
 
-		time.Sleep(11 * time.Minute) // the last token has expired too
+		time.Sleep(11 * time.Minute) // past the one-hour limit, and past the expiry of the last token
 		if err := f.read(); err == nil || !strings.Contains(err.Error(), "country-unreachable") {
 			t.Errorf("a read after more than an hour: got %v, want country-unreachable", err)
 		}

@@ -79,7 +79,8 @@ func (l outageList) want(t *testing.T, list string, code, rows int, limit time.D
 	}
 }
 
-// The node never responds to request 1 or to request 3. Request 1 is the one that waits for the next checkpoint.
+// The node never responds to one request: the first in one run, and the third in the other. The first request is the one that
+// waits for the next checkpoint.
 func TestBulkResolveSurvivesLostRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, lost := range []int64{1, 3} {

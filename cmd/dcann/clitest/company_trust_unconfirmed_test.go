@@ -90,7 +90,7 @@ func TestTrustCommandFailsWhileRestoreIsPending(t *testing.T) {
 			}
 		}
 
-		// Behind a load balancer, only the first request reaches the restored node.
+		// Simulate a load balancer that sends only the first request to the restored node.
 		var requests atomic.Int32
 		balancer := describedNode(t, func() string {
 			if requests.Add(1) == 1 {

@@ -203,8 +203,8 @@ func TestWatchSkipsUnchangedRecordsWhenReadingLog(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		s := newWatchScene(t, 0)
 
-		// Create a record that was changed with a weaker rotation key almost 72 hours ago. The change then becomes final in two
-		// minutes. This needs a new registry, because a registry's clock cannot go back.
+		// Create a record that was changed with a weaker rotation key almost 72 hours ago, so that the change becomes final in
+		// two minutes. Backdating the change needs a new registry, because a registry's clock cannot go back.
 		s.home.Registry = rogue.New()
 		s.home.Skew = 2*time.Minute - 72*time.Hour
 		undoable := s.home.Create(rogue.PassportWithKeys())
@@ -275,7 +275,7 @@ func TestWatchKeepsCustomerTableCorrectDuringDisruptions(t *testing.T) {
 		"a restore starts a new log": func(s *watchScene) {
 			s.home.Registry = s.home.RestoreFromBackup(s.home.Registry)
 			s.removeKey(s.customers[0])
-			// Add leaves after the key removal, so that a watcher that starts at the end of the log misses the removal.
+			// Append more leaves after the key removal. A watcher that read only the end of the new log would miss the removal.
 			s.home.AppendFillerLeaves(300)
 			s.publish()
 			s.writeTrust()

@@ -90,7 +90,8 @@ func (e *emigrant) restoreNode(country string) {
 	e.nodes[country].SignalAndWait(os.Interrupt)
 	rogue.Must(0, os.RemoveAll(e.file(country+"/n1/data")))
 
-	// A restore records the machine's uptime, so it must see the same clocks as the node: see steadyClocks.
+	// A restore records the machine's uptime, so it must use the same clock as the node. In virtual time, both run in this
+	// process and use steadyClocks. Otherwise both run as separate processes.
 	args := e.words("restore --config ./%s/n1/node.yaml ./%[1]s.backup", country)
 	if isVirtual() {
 		e.mustRun(args...)
@@ -142,8 +143,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the record that a restore brought back. The restore lost a history that ended with a move to another
-// country. After the erasure, the record's new history is longer than the lost one.
+// eraseRestoredRecord erases the passport in a country whose restore has lost the passport's move abroad. It first updates and
+// deactivates the passport, so that the new history is longer than the lost one.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

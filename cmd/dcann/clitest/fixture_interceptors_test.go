@@ -50,7 +50,7 @@ func dropEachResponseOnce() interceptor {
 		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
 			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
 
-		// A request with a large body and one with a small body count as different steps, even if they have the same path.
+		// A step identifies a write. A request with a disclosure (a large body) is a separate step, even on the same path.
 		step := r.Method + r.URL.Path
 		if r.ContentLength > 100 {
 			step += " with a disclosure"

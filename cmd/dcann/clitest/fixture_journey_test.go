@@ -50,7 +50,7 @@ type journey struct {
 }
 
 type unsavedChange struct {
-	stay      int // index in journey.route
+	stay      int // the index in journey.route of the country in which the change was made
 	isArrival bool
 	isClosing bool // the backup was taken mid-move, before the old country closed the passport
 }

@@ -66,7 +66,8 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	time.Sleep(time.Second) // wait, so that any timestamp in the output differs
 
 	f.proxies[row.server].ClearRule()
-	// durable.WriteFile uses this name for its temporary file. A shared name is safe only under a lock.
+	// durable.WriteFile names its temporary file ".new", which is safe only under a lock. Create a file with that name, to check
+	// that the command does not use it.
 	shared := filepath.Join(f.vars["dir"], ".new")
 	f.check(os.WriteFile(shared, nil, 0o600))
 	code, output := f.try(row.line)
@@ -114,8 +115,8 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver. That variable is the holder whose passport is closed by "dcann passport close". If the command
-// has deleted that holder's files, the next run gets a new holder.
+// replaceLeaver resets $leaver, the wallet of the holder whose passport "dcann passport close" closes. If the command has deleted
+// that holder's files, the next run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return

@@ -25,7 +25,7 @@ type action struct {
 	// must succeed.
 	alreadyDoneText string
 	needsNoGate     bool      // the command must succeed despite any fault
-	retriesLong     bool      // the command retries for minutes, so faults are injected only once
+	retriesLong     bool      // the command retries for minutes, so a fault must not repeat
 	browser         io.Writer // receives a live copy of standard output; may be nil
 }
 

@@ -154,7 +154,7 @@ func (s serverCase) checkProcess(t *testing.T) {
 	await(testkit.ConditionAsErrorFunc("the log has the signal", func() bool { return strings.Contains(p.CapturedOutput(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
-	// A damaged cache makes every lookup fail.
+	// A damaged cache would make every lookup fail, so /readyz must report the damage.
 	if s.organisation != "" {
 		damaged := s.file("of-variable/resolver/evidence/" + strings.Repeat("0", 64))
 		if err := os.MkdirAll(filepath.Dir(damaged), 0o700); err != nil {

@@ -105,7 +105,7 @@ func startCommand(t testing.TB, env []string, args ...string) backgroundCommand 
 	}
 
 	env = append(slices.Clip(env), "GOGC=400") // stops a server from allocating a GC ballast in the test process
-	env = append(env, "GOMAXPROCS=2")          // a node does not change the test process's GOMAXPROCS if this variable is set
+	env = append(env, "GOMAXPROCS=2")          // stops a node from changing the test process's GOMAXPROCS
 
 	ctx, interrupt := context.WithCancel(context.Background())
 	g := &inProcessCommand{interrupt: interrupt, done: make(chan struct{})}

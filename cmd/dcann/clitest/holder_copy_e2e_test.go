@@ -110,8 +110,8 @@ func TestMovingBackRejectsSuccessorOfRevokedGrant(t *testing.T) {
 	})
 }
 
-// The holder removes a strand because its vault is down during a revocation. "vault undelete" must restore the files, but not the
-// grant.
+// A revocation fails because the vault is down, so the holder removes the strand instead. "vault undelete" must then restore the
+// files, but not the grant.
 func TestUndeletingStrandDoesNotReviveRevokedGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -128,13 +128,13 @@ func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 	})
 }
 
-// If a gate's upstream fails the safety test, the gate does not delete folders. With --abandon, the holder must still be able to
-// close the passport.
+// A gate deletes no folders at an upstream that reports a missing file as present. With --abandon, the holder must still be able
+// to close the passport.
 func TestAbandonFlagClosesPassportDespiteUndeletableFolder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.useUpstream(d.newVault, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
-			if !strings.HasSuffix(r.URL.Path, "/absent") { // fail the safety test: respond 200 for a file that does not exist
+			if !strings.HasSuffix(r.URL.Path, "/absent") { // respond 200 for a file that does not exist
 				dav.ServeHTTP(w, r)
 			}
 		})

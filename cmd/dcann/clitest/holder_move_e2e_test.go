@@ -110,7 +110,7 @@ func TestMoveVerifiesCopiesBeforeDeletingOriginals(t *testing.T) {
 		d.phone.expectStdoutContains("Old Vault", "vault", "ls")
 		d.phone.upload("purchases/new", "new")
 
-		// The new vault loses the file after the swap, so the move must copy it again.
+		// The new vault loses the file after the passport points to that vault, so the move must copy the file again.
 		d.newVault.beforeRequest(http.MethodPost, vault.PathGrants, func() { d.tamperWithFiles(root, "shoes", "") })
 		d.laptop.mustRun(d.moveArgs()...)
 		d.expectShopReads(d.grant, "shoes")

@@ -300,7 +300,7 @@ func TestRecoveryWarnsIfKeyOutranksRecoverySheet(t *testing.T) {
 		rotation := p.history(id).InForce().Rotation
 		p.runLine("passport rotate --yes --rotation %s,%s,%s", thief, rotation[0], rotation[1])
 
-		// With --undo none, the thief's key stays listed, as it would once the recovery window has passed.
+		// With --undo none, the passport still lists the thief's key, as it would after the recovery window has ended.
 		p.resultOf("wallet recover --yes --undo none ./sheet").expect(program.ExitOK, "the key "+thief+" outranks", "--new-sheet", "72 hours")
 		p.resultOf("wallet recover --yes --undo none --new-sheet ./new ./sheet").
 			expect(program.ExitOK, "is not final until", "whoever has the key "+thief)

@@ -135,7 +135,8 @@ func TestSupersededWriteIsSignedAgainOnRetry(t *testing.T) {
 			t.Errorf("after dcann %v: %s: expected a withdrawal as the last event", withdraw, last)
 		}
 
-		// If a recovery has undone the operation, the first retry is refused. Only the second retry performs the operation again.
+		// The response to a deactivation is lost, and a recovery then undoes the deactivation. The first retry must fail and
+		// report the undo. Only the second retry deactivates the passport again.
 		end := lost("passport", "deactivate", "--yes", "--key", p.file("daily"), alice)
 		undone, _ := p.readOutbox()
 		p.mustRun("passport", "recover", "--keep-keys", "--yes", "--key", p.file("safe"), alice, "--undo", string(undone.Op))

@@ -23,7 +23,7 @@ func TestMoveIsRepeatableAfterOldCountryIsRestored(t *testing.T) {
 			e.expectExit(1, advice, e.in("xa", command)...)
 		}
 
-		// As soon as the transfer is signed, lookups stop showing the removed key.
+		// The restore has revived the key "phone". As soon as the transfer is signed again, lookups must stop showing that key.
 		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./safe --to xb --wait 0")...)
 		e.expectFound("xa")
 
@@ -133,8 +133,7 @@ func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
 		e.restore("xa")
 		e.expectExit(1, "country xa cannot take", e.in("xb", "move --yes --key ./safe --to xa")...)
 
-		// After another restore, the second operation that closed the passport is older than the country's new log. Lookups must
-		// still tolerate that operation.
+		// After a second restore, the repeated closing operation predates xa's new log. Lookups must still succeed.
 		e.backUp("xa")
 		e.restore("xa")
 		e.expectFound("xb")

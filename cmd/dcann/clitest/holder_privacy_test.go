@@ -97,7 +97,8 @@ func TestMoveAbroadRevealsPrivateAcceptanceOnlyOnRequest(t *testing.T) {
 			}
 		}
 
-		// The new country gets no acceptance, just as it gets none for a private strand behind a gate.
+		// If the provider has not accepted the strand, the new country gets no acceptance. A private strand behind a gate moves
+		// in the same way.
 		_, line := move(false)
 		e.runLine("%s", line)
 		expectAcceptances(0)

@@ -47,7 +47,7 @@ func TestInterruptedDownloadIsResumed(t *testing.T) {
 		// Without a digest, a download can resume only if the file was last modified more than a second ago.
 		upstream := &flakyDownload{cutAfter: 30_000, edit: withoutDigest}
 		v.intercept(upstream.serve)
-		// The file is too new: its ETag might not change if the file is written again within the same second.
+		// The file is too new to resume: if it were rewritten within the same second, its ETag might not change.
 		p.expectExit(program.ExitUnavailable, "cut off", get...)
 		time.Sleep(2 * time.Second)
 		expectDownload(upstream.serve)

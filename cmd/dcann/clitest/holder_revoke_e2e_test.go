@@ -110,7 +110,7 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		p.mustRun("grant", "confirm", "--yes", string(kept.name), string(later.name))
 		d.expectShopReads(kept, "shoes")
 		d.expectShopReads(later, "shoes")
-		d.expectShopReads(revoked, "revoked") // the wallet saw that the grant was only paused, and revoked it again
+		d.expectShopReads(revoked, "revoked") // the restore lost the revocation, so the wallet has repeated it
 
 		// Missing grants can be revoked too. If the vault has also lost the grant's strand, the grant's status becomes "dropped".
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))

@@ -111,8 +111,8 @@ func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
 	})
 }
 
-// After a gate erases a customer, it has none of that customer's folders. A gate without its disk looks the same. But the erasure
-// has revoked the grants, so the holder's revocation succeeds.
+// After a gate erases a customer, it has none of that customer's folders, just like a gate that has started without its disk.
+// Unlike a missing disk, the erasure has revoked the grants, so the holder's revocation must succeed.
 func TestRevocationSucceedsAfterGateErasesCustomer(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -39,7 +39,7 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.expectExport(program.ExitOK, "shoes", "boots")
 		d.expectExport(program.ExitOK, "shoes")
 
-		// If an upload replaces the restored version, that version is archived too.
+		// If an upload overwrites the restored version, the next export saves the restored version in an extra archive too.
 		d.phone.upload("purchases/2026.json", "clogs")
 		d.expectExport(program.ExitOK, "clogs", "shoes")
 		d.phone.upload("purchases/2026.json", "socks")

@@ -67,7 +67,7 @@ func TestSignInExtendsGrantToNewStrands(t *testing.T) {
 			t.Errorf("after adding a strand: got grant %s: expected %s to be reused", again, wider)
 		}
 
-		// No grant covers the added class, but the sign-in must still leave "home" out.
+		// The shop requests another class, for which the holder has no strand yet. The sign-in must still leave "home" out.
 		classes = append(classes, pd+"TelephoneNumber")
 		signIn("email name")
 

@@ -87,7 +87,7 @@ func TestRevocationSucceedsIfGateCannotSignReceipt(t *testing.T) {
 	})
 }
 
-// A proxy may strip the gate's header from some routes only.
+// A proxy may strip vault.HeaderGate from some routes only. Here, only the gate's metadata response keeps the header.
 func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

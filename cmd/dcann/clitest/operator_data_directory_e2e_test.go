@@ -147,7 +147,8 @@ func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
 		return fetchStatusAndBody(http.MethodGet, "http://"+gate.address+"/metrics", "")
 	}
 
-	// The data directory's file system reports no inode count. A subdirectory may be a mount point that does report one.
+	// The data directory is on a file system that reports no inode count. Each case mounts a file system with 1,000 inodes,
+	// either over the data directory or on one of its subdirectories.
 	for _, mountPoint := range []string{".", "files", "resolver"} {
 		t.Run("few inodes in "+mountPoint, func(t *testing.T) {
 			t.Parallel()

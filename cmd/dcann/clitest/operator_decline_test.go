@@ -39,7 +39,7 @@ func TestCommandsExplainDeclinedApplication(t *testing.T) {
 		a.update(id, "--name", "Firm SAS")
 		a.expect(program.ExitOK, "accredited +Firm SAS", acceptList...)
 
-		// An organisation that has been accredited cannot be declined, because a decline would suspend the organisation.
+		// A previously accredited organisation cannot be declined, even after a rename, because a decline would suspend it.
 		a.update(id, "--name", "Bank")
 		a.expect(program.ExitRefused, "only a first application", "org", "status", "--accreditation-key", a.key, "--status", "declined", id)
 	})

@@ -35,7 +35,7 @@ func TestAccreditingRenamedCompanyRequiresOwnershipDecision(t *testing.T) {
 		a.mustRun(append(accredit, "--same-owner", id)...)
 		a.expect(program.ExitOK, "active, epoch 1", "org", "show", id)
 
-		// The answer is remembered: lifting a later suspension does not ask again.
+		// The ownership decision is remembered: lifting a later suspension does not require it again.
 		a.setStatus(id, "suspended")
 		a.mustRun(append(activate, id)...)
 

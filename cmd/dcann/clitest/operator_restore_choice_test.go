@@ -61,8 +61,8 @@ func TestRestoreChoosesTheRightBackupFiles(t *testing.T) {
 	})
 }
 
-// A stale backup's file name has no Raft index, and the timestamp in the name says nothing about the age of the data. The restore
-// may use such a backup only if the backup has newer data than all others.
+// A backup made with --stale may lack recent writes. Its file name has no Raft index, and the timestamp in the name says nothing
+// about the age of the data. The restore may use such a backup only if it has newer data than all others.
 func TestRestoreRanksStaleBackupByItsContents(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
@@ -134,8 +134,9 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 	})
 }
 
-// The restore fails, and its error suggests a time for --until. That time is earlier than the newest backup's timestamp, because
-// a backup is taken some time after its last entry. A restore to the suggested time must still use the newest backup.
+// A truncated change file makes the restore fail, and the error suggests a time for --until. That time is earlier than the newest
+// backup's timestamp, because a backup is taken some time after its last entry. A restore to the suggested time must still use
+// the newest backup.
 func TestSuggestedRestoreTimeIncludesNewestBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)

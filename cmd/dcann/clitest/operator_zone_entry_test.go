@@ -61,7 +61,7 @@ func TestZoneEntryLeavesUnmentionedKeysAndFieldsUnchanged(t *testing.T) {
 		b.resultOf("zone propose --dir ./zone --out ./none.json --country %s", keys).expect(program.ExitUsage, "with --decision")
 		b.decide(keys)
 
-		// A routine entry keeps the two added keys in the zone, although the policy does not list them yet.
+		// A later entry that changes only the contact keeps the two added keys in the zone, although no policy lists them yet.
 		c := b.decide(b.writeEntry("routine", "--contact desk"), "which its entry does not list")
 		expectKeys(t, c, 2, 2)
 		if c.Cosigner.Key == "" || c.Operator != "xa" || c.Contact != "desk" {

@@ -44,7 +44,7 @@ func (tr *traffic) pass(w http.ResponseWriter, r *http.Request, backend http.Han
 
 	time.Sleep(300 * time.Millisecond)
 	if r.URL.Path == "/timestamp.json" {
-		// Delay the zone, so that every request that does not wait for it finishes first.
+		// Delay the root zone's response, so that every request that does not wait for the zone finishes first.
 		time.Sleep(time.Second)
 		tr.mu.Lock()
 		tr.zoneDone = true

@@ -124,7 +124,7 @@ func TestEveryCommandHonoursNetworkFlags(t *testing.T) {
 				f.user = newPerson(t, f.address, "safe", "next")
 				if line := guardLines[name]; line != "" {
 					f.checkGuards(c, f.user.action(f.expand(line)...))
-				} else if prepare := guardAction(name); prepare != nil { // another test fails if a command has no test case
+				} else if prepare := guardAction(name); prepare != nil { // TestNetworkFlagsAreTestedForEveryCommand reports a missing case
 					f.checkGuards(c, prepare(f.proxyFixture))
 				}
 			})

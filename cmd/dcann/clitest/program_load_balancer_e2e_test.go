@@ -36,7 +36,7 @@ func TestServersWorkBehindCachingLoadBalancer(t *testing.T) {
 	servers := append(serverCases(t, f), serverCase{name: "node", command: "serve", settings: "dev: true\nmin-free: 1MiB"})
 	expectRowForEachServer(t, root.NewCommand(&program.Session{}), servers)
 
-	walkPaths(t, f.registry, paths) // this node has the passport
+	walkPaths(t, f.registry, paths) // unlike the node started below, this node has Alice's passport
 	for _, s := range servers {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
