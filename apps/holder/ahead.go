@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// This file prefetches the data that a command will need. Each proof of an organisation waits for the registry's next
-// checkpoint, which takes seconds in a busy country. Meanwhile the command reads the passport, and connects to the
-// holder's vault.
+// This file prefetches the data that a command will need. A request for an organisation's proof waits for the registry's next
+// checkpoint, which takes seconds in a busy country. Meanwhile the command reads the passport, and connects to the holder's
+// vault.
 
 // pending is a read that runs in the background.
 type pending[T any] struct {

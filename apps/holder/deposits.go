@@ -33,7 +33,7 @@ type depositNote struct {
 	Sent  time.Time `json:"sent"`
 }
 
-// inFlight is the longest time that a grant may take to reach its gate. The request's access token expires before then.
+// inFlight is the longest time that a grant may take to reach its gate. A later arrival would carry an expired access token.
 const inFlight = 15 * time.Minute
 
 func (ds *deposits) path(name string) string {

@@ -23,8 +23,8 @@ func (gr *Grants) Find(ctx context.Context, searchWords ...string) ([]*Grant, er
 	return find(all, unreached, searchWords, (*Grant).toRevoke)
 }
 
-// FindRevocable is like Find, but also matches grants whose revocation is unconfirmed, so that repeating a command
-// selects the same grants.
+// FindRevocable is like Find, but also matches grants that this device has started to revoke, so that repeating a command selects
+// the same grants. It also matches grants that have expired only by the local clock.
 func (gr *Grants) FindRevocable(ctx context.Context, searchWords ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
 	return find(all, unreached, searchWords, func(g *Grant) bool { return g.toRevoke() || g.revoking || gr.expiryUnconfirmed(g) })
@@ -66,7 +66,8 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 	return found, err
 }
 
-// Limits for mergeFormer, which follows a chain of vaults. Each vault names the previous one, and that claim is unverified.
+// Limits for mergeFormer, which follows a chain of vaults. Each vault reports which vault a folder was moved from, and the wallet
+// cannot verify that report.
 const (
 	maxFormer          = 32
 	formerVaultTimeout = 10 * time.Second

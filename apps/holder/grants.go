@@ -89,7 +89,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	}
 	ask(others)
 
-	for _, s := range gr.former.undone { // another device may have issued grants at this vault, or moved them to it
+	for _, s := range gr.former.undone { // another device may have issued or moved grants to this strand's vault
 		left = append(left, s.Provider)
 	}
 	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })
@@ -99,8 +99,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 }
 
 // runsNoGate reports whether err means that the provider runs no gate. The strands at such a provider were added manually. If
-// there is any evidence that the holder has used a gate at this provider, runsNoGate returns false, and the gate counts as
-// unreachable.
+// there is any evidence that the holder has used a gate at this provider, runsNoGate returns false, so that the caller reports
+// the gate as unreachable.
 func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.knownToRunGate(provider) &&
 		len(onlyAt(provider, gr.store.list)) == 0 && gr.parties.untimely[provider] == nil

@@ -19,8 +19,8 @@ type formerFolders struct {
 	device *Device
 	record *record
 
-	// The field "left" lists the folders that this device moved away from by using an export. The device must still end the
-	// grants on those folders.
+	// The field "left" lists the old folders of the strands that this device has moved with MoveFromExport. The device must still
+	// end the grants on those folders.
 	left    []registry.Strand
 	arrived []registry.Strand // folders whose move the new gate lists as finished
 	undone  []registry.Strand // folders whose addition to the passport was undone by a recovery
@@ -120,8 +120,8 @@ func (gr *Grants) endLeft(ctx context.Context) {
 	}
 }
 
-// endOld ends a grant on a former folder. The grant may already have ended in another way, such as a revocation after the export.
-// In that case, endOld also revokes the grant's successor.
+// endOld ends a grant on a former folder. It also revokes any successor that the grant's ending receipt does not name. That
+// happens, for example, if the grant was revoked after the export.
 func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && g.atGate() {
 		err = gr.endFor(ctx, g, gr.heirOf(g))

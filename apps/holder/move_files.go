@@ -19,8 +19,8 @@ type version struct {
 }
 
 // A copier copies the source folder's files to the target folder. It overwrites or deletes a target file only if it knows that
-// the file is its own copy. If the target has a different file with the same name, the copier keeps both files. "The swap" is the
-// passport update that points the strand to the target.
+// the move created that file. If the target has a different file with the same name, the copier keeps both files. "The swap" is
+// the passport update that points the strand to the target.
 type copier struct {
 	device         *Device
 	source, target folder
@@ -29,8 +29,8 @@ type copier struct {
 	swapped    bool // the passport points to the target, so the holder's changes to the target must be kept
 	onlyCopies bool // before the swap: true if only a move has written to the target
 	unchanged  bool // after the swap: true if the source has stayed frozen since the comparison
-	// The field "late" is true if an earlier command did the swap. In that case, the holder may have deleted any copy that is
-	// missing.
+	// The field "late" is true if an earlier command did the swap. In that case, a copy that is missing from the target may have
+	// been deleted by the holder.
 	late bool
 
 	copied map[string]version // the versions copied in this or an earlier attempt, by source file name
@@ -144,8 +144,8 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 // safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
 // last pass.
 //
-// Damaged files must stay. A file in c.withheld must stay too, unless this device has copied it. An earlier listing may have
-// omitted that file, in which case it never reached the target.
+// Damaged files must stay. A file in c.withheld must stay too, unless this device has copied it. The reason is that an earlier
+// listing may have omitted the file, so that it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
 	for _, name := range c.withheld {
@@ -204,7 +204,7 @@ func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool,
 	copiedBefore := was == want || c.unchanged && was == ""
 	if there == "" && !f.Damaged && copiedBefore {
 		if c.late {
-			// Another device may have skipped the file because it is corrupt, which only a download reveals.
+			// The copy may instead be missing because another device skipped a corrupt file. Only a download reveals that.
 			if _, err := c.source.readDigest(ctx, f); err != nil {
 				return false, vanished(err)
 			}
@@ -291,8 +291,8 @@ func vanished(err error) error {
 	return err
 }
 
-// The digests method returns a file's digests at the source and at the target. If the listed sizes differ, the returned digests
-// differ too.
+// The digests method returns a file's digests at the source and at the target. If the listed digests match but the sizes differ,
+// it reports the target's file as unreadable.
 func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string, err error) {
 	if want, err = c.source.digest(ctx, f); err != nil {
 		return "", "", vanished(err)

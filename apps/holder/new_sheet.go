@@ -22,7 +22,8 @@ type PendingRecoverySheet struct {
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon accepts this sheet even if a registry restore has lost the holder's switch to a different new sheet.
+	// Abandon accepts this sheet even if the holder had already switched to another sheet, and a registry restore lost that
+	// change.
 	Abandon bool
 
 	paper   sheet.Sheet
@@ -82,8 +83,8 @@ func (n *PendingRecoverySheet) checkUnused(rec *record) error {
 	return nil
 }
 
-// checkRepeatsLost applies if a registry restore has lost an earlier sheet replacement. It accepts only the sheet from that
-// replacement, unless n.Abandon is set.
+// checkRepeatsLost returns an error if a registry restore has lost an earlier sheet replacement, and n is not the sheet from that
+// replacement. With n.Abandon, it only prints a warning.
 func (n *PendingRecoverySheet) checkRepeatsLost(rec *record) error {
 	lost := walletdir.StrongestKeyLostInRestore(rec.replay, rec.device.Wallet.Dir)
 	if lost == "" || lost == n.multikey() {

@@ -29,7 +29,7 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 				last = r
 			}
 
-			if last == nil && r.Seq > 0 && unlisted { // another device issued the grant
+			if last == nil && r.Seq > 0 && unlisted { // the first receipts are missing, as when another device issued the grant
 				rc.device.say("WARNING: grant %s: the receipts before number %d are missing: the vault lost them, "+
 					"or could not be reached",
 					g.Name, r.Seq)

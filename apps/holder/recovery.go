@@ -31,7 +31,7 @@ type RecoverOptions struct {
 
 	KeepKeys bool // the holder's other devices keep their keys, unless Choose reports a theft
 
-	// NewSheet, if set, replaces the recovery's signing key and all stronger keys. KeepKeys must be false.
+	// NewSheet, if set, replaces the key that signs the recovery, and all stronger keys. KeepKeys must be false.
 	NewSheet *PendingRecoverySheet
 }
 
@@ -137,7 +137,7 @@ func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverRe
 		return done, err
 	}
 
-	// Save the new proof, unless a registry restore has lost strands. The old proof is then needed to repair those strands.
+	// Save the new proof, unless a registry restore has lost changes that can be repaired. The repair needs the old proof.
 	t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport)
 	if t.Loss == nil && err == nil || t.Loss != nil && !t.Loss.Repairable() {
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // the holder has just reviewed the history
@@ -175,8 +175,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	d := wallet.Update(history)
 	inv := re.parties.inventory(ctx, history)
 	if len(able) > 0 {
-		// The private strands are needed only for their names, so ignore the error. The call fails if a thief has removed the
-		// key.
+		// This call fails if a thief has removed the key. Ignore the error, because the private strands are needed only to show
+		// their names.
 		_ = inv.FetchPrivateStrands(ctx, re.device.Client, key)
 		undo, err := r.Choose(changes(inv, able))
 		if err == nil && undo.From != "" {
@@ -236,7 +236,7 @@ func (re *Recovery) keepPresentKeys(record *registry.Record) {
 	}
 
 	present, err := re.device.readKeys(re.device.Owner.Keys)
-	if err == nil && record.Entitled(present.rotation.Public().Multikey()) { // an unreadable key is replaced
+	if err == nil && record.Entitled(present.rotation.Public().Multikey()) { // if a key is unreadable, use the new keys
 		re.record.keys = present
 	}
 }

@@ -65,7 +65,7 @@ func (rv *GrantRevoker) revokeStrays(ctx context.Context, old *Grant, list []*Gr
 // revokeChain ends a grant and its whole chain of successors.
 func (rv *GrantRevoker) revokeChain(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
-		err := rv.end(ctx, line[0]) // rv.successors below also finds renewals that are still in progress
+		err := rv.end(ctx, line[0]) // renewals in flight are found by rv.successors below
 		if err == nil {
 			ended = append(ended, line[0])
 		}

@@ -78,7 +78,7 @@ func (cs *GrantIssuer) propose(r *grant.Request, covering *Grant) (names []strin
 		same := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID }
 		return last.names(s) || !last.grant.Covers(s.Class) || !slices.ContainsFunc(had, same)
 	})
-	// All strands that fit the request were excluded before, so propose them all.
+	// If the holder excluded every matching strand last time, propose them all.
 	if kept == nil {
 		kept = all
 	}

@@ -253,7 +253,7 @@ func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashI
 	if !found { // an interrupted command may already have restored the folder
 		d, found = tr.strandOfFolder(ctx, name)
 	}
-	// Find the latest folder from the passport's history, because the clocks of two vaults cannot be compared.
+	// Use the passport's history to find the strand's latest folder, because deletion times from two vaults cannot be compared.
 	if !found {
 		last, _ := tr.record.lastSigned(slices.DeleteFunc(slices.Clone(tr.record.known),
 			func(k registry.Disclosure) bool { return k.Strand.ID != name })...)

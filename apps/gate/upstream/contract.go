@@ -35,7 +35,7 @@ const (
 	testContent = "content"
 )
 
-// How many files the paging test creates. The full test must exceed one page of an S3 listing by one file.
+// How many files the paging test creates. The full test creates one more than fits on a page of an S3 listing.
 const (
 	QuickPagingFiles = 101
 	FullPagingFiles  = 1001

@@ -108,8 +108,8 @@ func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path s
 // finishing a small move costs about as much as deleting the whole folder.
 const maxSearched = 3
 
-// HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder that cannot
-// be listed is treated as a file.
+// HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder counts as a
+// file if its name is invalid, or if it appears in its parent's listing but returns 404.
 func (v *Client) HasFiles(ctx context.Context, dir string) (bool, error) {
 	for i, folders := 0, []string{""}; i < min(len(folders), maxSearched); i++ {
 		items, err := v.ListSubfolder(ctx, dir, folders[i])
@@ -175,7 +175,7 @@ func (v *Client) listExisting(ctx context.Context, dir string) ([]Item, error) {
 		// absent, because Apache returns 404 for a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
-		// Trust the 404 only if the root exists. A server without folders cannot list at all.
+		// Trust the 404 only if the root exists. A server without folders gets the "unsupported" error below.
 		if err := v.checkRoot(ctx); err != errNoFolders {
 			return nil, cmp.Or(err, errNoFolder)
 		}

@@ -110,7 +110,7 @@ func (r *Reader) FindMissingData(older *Reader, wasDeleted func(*Strand, File) b
 		return lack
 	}
 	for _, name := range older.Grants {
-		was, _ := older.Grant(name) // an unreadable grant has no receipts
+		was, _ := older.Grant(name) // treat an unreadable grant as having no receipts
 		now, _ := r.Grant(name)
 		has := setOf(now.Receipts)
 		if slices.ContainsFunc(was.Receipts, func(receipt string) bool { return !has[receipt] }) {

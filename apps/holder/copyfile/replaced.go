@@ -10,7 +10,7 @@ import (
 )
 
 // FilesOnlyInOlderCopy returns the files that are in an older copy but not in r, grouped by strand. The caller can then keep just
-// these files instead of the whole older copy. Ordinary edits on an upstream server cause such differences.
+// these files instead of the whole older copy. Such files are normal after edits to files on an upstream server.
 //
 // The result is nil if r lacks anything other than files. It is also nil if an affected strand has moved or reports data loss.
 func (r *Reader) FilesOnlyInOlderCopy(older *Reader, wasDeleted func(*Strand, File) bool) (strands []*Strand) {

@@ -72,7 +72,7 @@ func status(g *grant.Content, f GrantFacts) string {
 	switch {
 	case f.End != "": // a receipt is proof, and takes precedence over a later expiry
 		return string(f.End)
-	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // a grant that reappears at the vault must be revoked again
+	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // if the vault lists the grant again, it must be revoked again
 		return Dropped
 	case f.Now.Unix() >= g.Exp: // the grant itself states the expiry, so no vault is needed
 		return string(grant.Expired)
@@ -84,7 +84,7 @@ func status(g *grant.Content, f GrantFacts) string {
 		return string(grant.KeyGone)
 	case f.Held != vault.Live: // the grant is paused or missing, so the vault denies access whatever the registry says
 		return f.Held
-	case f.Offline: // checking against outdated strands could report a working grant as inactive
+	case f.Offline: // skip atGate: with outdated strands, it could report a working grant as inactive
 		return vault.Live
 	}
 	return atGate(*g, f)

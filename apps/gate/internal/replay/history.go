@@ -34,7 +34,7 @@ type fileHistory struct {
 type pastVersion struct {
 	key     string // the key in the trash; empty for the live version
 	row     rows.TrashItem
-	wanted  bool // the holder has not deleted this version
+	wanted  bool // true if the holder has not deleted this version
 	changed bool // the row must be written back
 }
 

@@ -165,8 +165,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 		}
 
 		// Keep a customer who rejoined after the erasure. Usually the entry does not even match such a customer, because a
-		// customer's alias includes the time of joining (the field Since). However, an earlier release leaves that field at 0. In
-		// that case, a folder that is newer than the erasure shows that the customer rejoined.
+		// customer's alias includes the time of joining (the field Since). However, Since is 0 if the customer joined under an
+		// earlier release. In that case, a folder that is newer than the erasure shows that the customer rejoined.
 		erasedAt := entry.Counter / 1e6 // in seconds, like Created
 		hasNewerPlace := slices.ContainsFunc(t.FoldersOf(passport), func(p rows.Folder) bool { return p.Created > erasedAt })
 		mustErase = c.Since != 0 || !hasNewerPlace
@@ -326,7 +326,7 @@ func (r *Replayer) file(t *rows.Txn, at rows.FileLocation, versions []string, en
 	}
 }
 
-// The remove method drops the file's versions that are covered by an EntryRemove or an EntryPurge.
+// The remove method permanently deletes each version of the file that is older than an EntryRemove, or that an EntryPurge names.
 func (r *Replayer) remove(t *rows.Txn, at rows.FileLocation, versions []string, entries []journal.Entry) (changed bool) {
 	gone := func(f rows.File) bool {
 		return slices.ContainsFunc(entries, func(a journal.Entry) bool {

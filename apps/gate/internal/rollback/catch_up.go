@@ -53,8 +53,8 @@ func (gd *Guard) catchUp(ctx context.Context, offset int64, awaited bool) error 
 
 	if awaited {
 		err := gd.heartbeat(ctx, func(past *LossHistory) {
-			// The journal may have lost entries, so grants must stay paused. To keep them paused, wait for a journal with the
-			// placeholder ID "unreadable", which no gate ever replays.
+			// A damaged or truncated journal may have lost entries, so grants must stay paused. To keep them paused, wait for a
+			// journal with the placeholder ID "unreadable", which no gate ever replays.
 			if damaged || truncated {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.ID()]
 			}

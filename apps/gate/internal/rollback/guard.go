@@ -120,10 +120,10 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	case lastRun.store == storeRow.StoreID(): // the same store as in the last run
 		gd.stamps.resume(lastRun.stamps)
 		gd.stamps.restored = lastRun.restored
-	case !hasCustomers: // another store, without customers
+	case !hasCustomers: // a different store that has no customers
 		gd.stampsMissing = true
 		lastRun.LastWrite = 0
-	case lastRun.IsDataMissingFrom(storeRow): // gate.Config.AcceptLoss allows this older store, so treat it as rolled back
+	case lastRun.IsDataMissingFrom(storeRow): // an older store that gate.Config.AcceptLoss allows: treat it as rolled back
 		gd.stamps.resume(lastRun.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
@@ -308,8 +308,8 @@ type internalRows struct {
 }
 
 func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	// Hide the transaction's type from fn, so that no journal entries are added: journal.QueueEntry adds them whenever it is
-	// given a *stampedTx.
+	// journal.QueueEntry adds a journal entry whenever it is given a *stampedTx. Wrap tx to hide that type, so that fn adds no
+	// entries.
 	return r.stamps.update(ctx, guardSlot, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 

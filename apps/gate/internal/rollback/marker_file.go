@@ -56,8 +56,8 @@ func ReadMarkerFile(journalPath, journalID string) (marker LastRunMarker, _ erro
 		return marker, nil
 	}
 
-	// The next two checks fail if the file is unreadable or its text is invalid. Both checks return err, which is nil unless the
-	// file was unreadable.
+	// A read error needs no check of its own: the next two checks reject invalid text, and both return err. For a file that is
+	// readable but invalid, err is nil.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp

@@ -70,7 +70,7 @@ func (r *LossHistory) AddDataLossPeriod(fromUnix, toUnix int64) {
 // were lost.
 func (r LossHistory) FirstLossAfter(afterUnix int64) (lossStart int64, found bool) {
 	for _, span := range r.Lost {
-		if span[1] > afterUnix+1 { // a span ends at most a second after its restore
+		if span[1] > afterUnix+1 { // add 1 because a span can end up to a second after its restore
 			return span[0], true
 		}
 	}
@@ -237,7 +237,7 @@ func (gd *Guard) recordRollback(ctx context.Context, seen []int64, knownRestore 
 			storeRow.Restored = max(gd.now().Unix(), knownRestore+1)
 			from = gd.awaitJournals(t, &past, storeRow.Restored)
 			past.AddDataLossPeriod(from, storeRow.Restored+1)
-			storeRow.Tokens = nil // the lost writes may have retired these token secrets
+			storeRow.Tokens = nil // drop the token secrets, because a lost write may have revoked them
 			t.Put(rows.KeyGate, storeRow)
 		}
 
@@ -304,8 +304,8 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
-	// Read these keys before the journal's size. The jobs with these keys are deleted below, and an entry beyond the stored
-	// offset must keep its job.
+	// Read journaledKeys before the journal's size, so that all their entries lie within that size. These jobs are deleted below,
+	// and an entry beyond the stored offset must keep its job.
 	journaledKeys := gd.journaledKeys
 	gd.mu.Unlock()
 

@@ -172,7 +172,7 @@ func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	return false
 }
 
-// The forget method resets each remembered stamp that has not changed since the "seen" snapshot. Call it only after the rollback
+// The forget method zeroes each remembered stamp that has not changed since the "seen" snapshot. Call it only after the rollback
 // has been recorded in the store.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {

@@ -102,7 +102,7 @@ const (
 	// upstream may still have it.
 	PrefixLeftovers      = "zl/"
 	PrefixReserved       = "zm/" // + upstream folder with leftovers: the alias of the customer's passport
-	PrefixSuspect        = "zo/" // + a blob or folder whose name matches an erased customer
+	PrefixSuspect        = "zo/" // + name of a blob or folder that may belong to an erased customer
 	PrefixPass           = "zp/" // + name of a pass: storewalk.PassState
 	PrefixRevision       = "zr/" // + path + " " + hash of the file name: files.revisionRow
 	PrefixFolderSeen     = "zs/" // + path: when the gate saw that the folder exists at the upstream
@@ -149,9 +149,9 @@ type Account struct {
 	Customer, Blocked bool  `cbor:",omitempty"`
 	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last folder
 	Erasing           bool  `cbor:",omitempty"`
-	Live, Held        Usage // the field Held counts the live data and the trash
+	Live, Held        Usage // Live excludes the trash, and Held includes it
 	Grants            int64 // number of live or paused grants
-	// Day is the day of the last grant upload, counted from 1970. Deposits is the number of uploads on that day.
+	// Day is the date of the last grant upload, in days since 1970. Deposits is the number of uploads on that day.
 	Day, Deposits int64
 
 	Counter  int64 `cbor:",omitempty"` // orders the account's journal entries and file versions
@@ -259,7 +259,7 @@ type File struct {
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of this version's last delete or undelete
 
-	// Lost is set by a replay if this version stands in for newer versions that were lost. See replay.fileHistory.
+	// Lost is set by a replay if this version substitutes for newer versions that the store has lost. See replay.fileHistory.
 	Lost *LostFileVersions `cbor:",omitempty"`
 }
 

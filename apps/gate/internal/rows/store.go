@@ -198,7 +198,7 @@ func (s Store) HasRows(ctx context.Context, prefix string) (found bool, _ error)
 // DeleteKeys deletes the rows with the given keys, in the given order, and at most PageSize in each transaction.
 func (s Store) DeleteKeys(ctx context.Context, keys []string) error {
 	for batch := range slices.Chunk(keys, PageSize) {
-		const lock = PrefixStripped // the rows belong to no single passport
+		const lock = PrefixStripped // a fixed lock name, because the rows belong to no single passport
 		err := s.Update(ctx, lock, func(t *Txn) error {
 			for _, key := range batch {
 				t.Delete(key)

@@ -42,8 +42,8 @@ func (r StoreInfo) StoreID() string {
 // IsStoreUnused reports whether neither a gate nor a restore has written to the store.
 func (r StoreInfo) IsStoreUnused() bool { return r.Secret == nil && r.Restored == 0 }
 
-// UpgradeFormat raises the row to FormatSecrets. It replaces Secret, which older formats used as a permanent token key, and keeps the
-// store's ID.
+// UpgradeFormat upgrades the row to FormatSecrets. It replaces Secret, which older formats used as a permanent token key, and
+// keeps the store's ID.
 func (r *StoreInfo) UpgradeFormat() {
 	if r.Format >= FormatSecrets {
 		return

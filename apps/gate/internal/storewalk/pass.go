@@ -68,8 +68,8 @@ func RunStages(ctx context.Context, stages []Stage) error {
 	return nil
 }
 
-// PauseBetweenPages sleeps between two pages of rows. It throttles the scans that a client is waiting for, which run without a
-// Runner.
+// PauseBetweenPages sleeps between two pages of rows. It throttles a scan that runs without a Runner because a client is waiting
+// for the result.
 func PauseBetweenPages(ctx context.Context) error {
 	timeutil.Sleep(ctx, passPause)
 	return ctx.Err()
@@ -102,8 +102,8 @@ type Runner struct {
 	Journal string // the id of this gate's journal
 	Now     func() time.Time
 
-	// Polling is a mutex shared by all runners, and held during Runner.claim. Without it, each idle pass would keep a database
-	// connection open.
+	// Polling is a mutex shared by all runners, and held during Runner.claim. Without it, idle passes would poll concurrently,
+	// and each would keep a database connection open.
 	Polling chan struct{}
 
 	row, stored PassState // row is the current state; stored is what this gate last saw in the store

@@ -24,8 +24,8 @@ import (
 // to check that the record still lists that key. All the provider's gates share the client's rows.Account. The account caches the
 // newest verified keys, and the record's version (Seq).
 
-// MaxProofAgeDuringOutage is the maximum age of the last proof of a client's keys while the client's registry is unreachable.
-// Until the proof is that old, the client may still revoke and list, but may make no other requests.
+// MaxProofAgeDuringOutage is how long the last proof of a client's keys stays usable while the client's registry is unreachable.
+// During that time, the client may still revoke and list, but may make no other requests.
 const MaxProofAgeDuringOutage = 24 * time.Hour
 
 // UnauthenticatedCaller is the sender of a request, before authentication.

@@ -15,8 +15,8 @@ import (
 // grants.
 const maxSuccessors = 32
 
-// lostEnding returns how a lost grant has ended. The text argument is the signed grant, which must have been issued to the
-// client. The caller must still authenticate the client.
+// lostEnding returns the revocation or replacement of a grant whose content the store has lost. The text argument is the signed
+// grant, which must have been issued to the client. The caller must still authenticate the client.
 func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (grant.Deposit, bool) {
 	stored, err := grant.Parse(text)
 	if err != nil || stored.Grantee.ID != client || !leadsTo(t, stored, name) {

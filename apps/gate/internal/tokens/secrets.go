@@ -24,7 +24,7 @@ const (
 )
 
 // Secrets manages the HMAC keys of access tokens (DESIGN.md, "The token secret"). They are stored in the rows.StoreInfo row,
-// which all gates on a store share. No release includes that row in a backup.
+// which all gates on a store share. Backups omit that row, in every release.
 //
 // A secret expires with age, and the next token request generates a new one. To revoke a secret early, remove it from the row.
 type Secrets struct {

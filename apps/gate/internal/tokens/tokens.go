@@ -169,9 +169,9 @@ func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a 
 	// The verify function checks the assertion against the newest known keys, from the registry record p or from the client's
 	// account.
 	//
-	// If the check fails and p has no recent proof, the error reports only the missing proof. That error does not reveal whether
-	// the client has an account. The exception is a record with p.Missing set, for which the function returns the check's own
-	// error. Only clients with an account can have p.Missing set.
+	// If the check fails and p has no recent proof, the error reports only the missing proof, so as not to reveal whether the
+	// client has an account. The exception is a record that a gate once verified and the registry has lost (p.Missing): then the
+	// function returns the check's own error. That can happen only to a client with an account.
 	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {

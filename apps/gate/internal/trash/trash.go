@@ -48,8 +48,8 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 	return id
 }
 
-// ReplaceFile stores newFile at the target, or deletes the file there if newFile is nil. It moves the old version to the trash,
-// and records a deletion in the revocation journal.
+// ReplaceFile stores newFile at the target, or deletes the file there if newFile is nil. It moves the old version to the trash.
+// If it deletes the file, it also adds an entry to the revocation journal.
 //
 // The withTrashChange argument is added to the account's Held total. That total grows with a new upload, but not when a file
 // enters or leaves the trash.
@@ -158,8 +158,8 @@ func (tr *Bin) List(ctx context.Context, holder registry.ID, cursor string) (vau
 	return l, err
 }
 
-// Undelete restores a file or a folder from the trash. It ignores the quota, because a key thief could have filled the quota to
-// prevent the restore.
+// Undelete restores a file or a folder from the trash. It ignores the quota, because someone with a stolen key could have filled
+// the quota to prevent the restore.
 func (tr *Bin) Undelete(ctx context.Context, holder registry.ID, a rows.Account, itemID string) error {
 	if a.Blocked {
 		return rows.ErrCustomerBlocked
@@ -289,7 +289,7 @@ func (tr *Bin) ReleaseFileStorage(t *rows.Txn, holder registry.ID, f rows.File) 
 
 // PurgeFileBatch permanently removes one batch of a folder's files. It returns true after the last batch.
 func (tr *Bin) PurgeFileBatch(t *rows.Txn, folder rows.Folder) (done bool) {
-	// First delete the files' revision rows. If any remain, leave the rest to the next call.
+	// First delete the files' revision rows. If they fill more than one page, continue in the next call.
 	revisionKeys := rows.PrefixRevision + folder.Path + " "
 	found := t.DeletePageWithPrefix(revisionKeys)
 	if found && len(rows.Scan[rows.RawValue](t, revisionKeys, "", 1)) > 0 {
