@@ -38,7 +38,6 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 		overTCP := n.adminToken != "" // a unix socket has no token
 
-		// MarkRequestUnauthorised records in the call's log line that the caller is not the operator.
 		switch {
 		case limit.IsFromWebPage(r), overTCP && !limit.IsLoopbackHost(r.Host):
 			httpservice.MarkRequestUnauthorised(r)

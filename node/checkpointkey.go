@@ -109,6 +109,6 @@ func (n *Node) nextCheckpointKey(log state.Log) string {
 	if !due {
 		return ""
 	}
-	key, _ := proof.VerifierKey(first.Origin, n.logSigner.Key.Public()) // the publisher reports an invalid origin
+	key, _ := proof.VerifierKey(first.Origin, n.logSigner.Key.Public()) // ignore an invalid origin: the publisher reports it
 	return key
 }

@@ -29,8 +29,8 @@ func (n *Node) checks(s *session) readiness.CheckList {
 	return slices.Concat(n.conditions(s), n.liveChecks(s), n.memberChecks(s), n.registryChecks(s))
 }
 
-// probeChecks returns the checks for /readyz. If a check from n.conditions fails, probeChecks returns only the checks from
-// n.conditions, because the remaining checks could block on a hung disk.
+// probeChecks returns the checks for /readyz. If one of the readiness conditions fails, probeChecks returns only those
+// conditions, because the remaining checks could block on a hung disk.
 func (n *Node) probeChecks(s *session) readiness.CheckList {
 	if list := n.conditions(s); list.Err() != nil {
 		return list
@@ -89,7 +89,7 @@ func (n *Node) registryChecks(s *session) readiness.CheckList {
 	zone := zonewatch.ReadinessChecks(n.zone.follower(), time.Now())
 	zone[0].OwnAlert = true
 	trust, _ := n.witnessesOf(n.Country())
-	// Do not warn if the root zone has problems. A zone that could not be fetched might list witnesses.
+	// Warn about having no witness only if the root zone has no problems. A zone that could not be fetched might list witnesses.
 	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil
 
 	return append(zone,

@@ -56,7 +56,7 @@ func (n *Node) updateCounts(ctx context.Context) {
 
 // countStep does one step of counting, and returns how long to pause.
 func (n *Node) countStep(s *session) time.Duration {
-	if s.store.DiskError() != nil || s.store.CorruptionError() != nil { // counting could block, and both errors are reported elsewhere
+	if s.store.DiskError() != nil || s.store.CorruptionError() != nil { // counting could block; other code reports these errors
 		return countEvery
 	}
 

@@ -30,8 +30,8 @@ func (n *Node) runDrain(ctx context.Context) {
 	n.drain.Run(ctx, delay, n.log)
 }
 
-// mayGetRequests reports whether a load balancer may have seen the node as ready. It also evaluates the readiness conditions,
-// because /readyz starts to pass slightly before announceReady finishes.
+// mayGetRequests reports whether a load balancer may have seen the node as ready. Checking n.ready is not enough, because /readyz
+// starts to pass slightly before announceReady closes that channel.
 func (n *Node) mayGetRequests() (ready bool) {
 	select {
 	case <-n.ready:

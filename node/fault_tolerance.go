@@ -36,8 +36,8 @@ func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) 
 	if urls := n.zone.endpoints(n.Country()); len(urls) > 0 {
 		groups = append(groups, endpointGroup(urls, n.zone.Transport()))
 	}
-	// Before the first checkpoint, the witnesses may not have been contacted, so skip them. The self-check below fails anyway
-	// until there is a checkpoint.
+	// Skip the witnesses until the first checkpoint is published, because they may not have been contacted yet. Until then, the
+	// self-check below fails anyway.
 	if trust, _ := n.witnessesOf(n.Country()); trust != nil && s.store.Log().CurrentPublication() != nil {
 		cosigned := n.cosigners(s.store.Log())
 		g := serverGroup{
@@ -76,7 +76,7 @@ type serverGroup struct {
 	// The field "together" is the message to show if all servers work but share one machine. It may be empty.
 	together string
 	hosts    map[string]string                                    // server name -> host
-	works    func(ctx context.Context, name string) (bool, error) // the error may be nil if the status output shows the fault
+	works    func(ctx context.Context, name string) (bool, error) // probes one server; the error is an optional reason for false
 	enough   func(working map[string]bool) bool                   // whether these servers suffice
 }
 

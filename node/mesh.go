@@ -33,8 +33,8 @@ import (
 // much must be replayed after a crash.
 const flushInterval = 2 * time.Minute
 
-// The "cluster" method returns the configuration for package cluster. Pass nil for "links" if the node calls no other node. A
-// node makes no calls when it runs alone, or when the configuration is only for validation, for Restore or for a forced Recover.
+// The "cluster" method returns the configuration for package cluster. Pass nil for "links" if no other node will be called: when
+// the node runs alone, or when the configuration is only for validation, for Restore or for a forced Recover.
 func (c Config) cluster(links peerrpc.Network) cluster.Config {
 	k := cluster.Config{
 		Settings: c.ClusterSettings, Dir: filepath.Join(c.Data, raftDir), Name: c.Name,
@@ -48,7 +48,7 @@ func (c Config) cluster(links peerrpc.Network) cluster.Config {
 		k.Replica = c.Replica
 		k.Net = links
 		if links == nil {
-			// A non-nil interface value marks the node as clustered. The methods of this nil pointer are never called.
+			// A non-nil k.Net marks the node as clustered, so store a typed nil pointer. Its methods are never called.
 			k.Net = (*mesh)(nil)
 		}
 	}

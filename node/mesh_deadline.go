@@ -41,8 +41,8 @@ func (c *progressConn) SetDeadline(t time.Time) error {
 	c.timeout = max(time.Until(t), 0)
 	c.written = 0
 
-	// Only a snapshot has a timeout above raftTimeout. Raft closes the connection after a snapshot, so the TCP user timeout never
-	// needs to be reset.
+	// Raft allows more than raftTimeout only for a snapshot. It closes the connection after a snapshot, so the longer TCP user
+	// timeout set here never needs to be reset.
 	if c.timeout > raftTimeout {
 		c.timeout = max(c.timeout, peerrpc.SnapshotStallTimeout)
 		if err := peer.SetTCPUserTimeout(c.Conn, peerrpc.SnapshotStallTimeout); err != nil {

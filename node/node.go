@@ -60,7 +60,7 @@ type Node struct {
 	markerMissing    atomic.Bool  // the founding marker file could not be written
 	hasOldData       atomic.Bool  // true until the data that a reset has set aside is deleted
 
-	manualFounding bool // set by Config.RequiresManualBootstrap or by Parts.CheckFounding
+	manualFounding bool // wait for "dcann cluster found"; see Config.RequiresManualBootstrap and Parts.CheckFounding
 
 	lastBackup  *lastbackup.Timestamp
 	lastChanges *lastbackup.Timestamp

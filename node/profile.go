@@ -58,7 +58,7 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
-		// Without erase-within, scrub-every causes more frequent table rewrites.
+		// Report this case as a different value: with only scrub-every set, tables are rewritten more often.
 		settings["erase-within"] += " (with scrub-every alone)"
 	}
 	if n.logSigner != nil {
@@ -176,8 +176,8 @@ func listMistakes(listed []peerrpc.Peer, members []wire.NodeStatus) (text string
 		mistakes = append(mistakes, name+" is not a voter")
 	}
 
-	// A machine rebuilt from these settings could bootstrap a second registry: it would have no founding marker file, and no peer
-	// to query.
+	// A node that lists only itself could bootstrap a second registry if its machine is rebuilt: it would then have no founding
+	// marker file, and no peer to query.
 	if len(listed) == 1 && len(members) > 1 && len(mistakes) > 0 {
 		mistakes = append(mistakes, "it lists only "+listed[0].Name+", which could bootstrap a second registry on a new machine")
 	}

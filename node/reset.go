@@ -87,7 +87,8 @@ func resetLocked(config Config) (oldData string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("the reset did not finish, and has deleted nothing: %w: correct that, and repeat the command", err)
 	}
-	// The Raft log and the state are empty. Delete them, because keeping them would only cause a warning later.
+	// A node that has never joined a registry has an empty Raft log and state. Delete them, because keeping them would only cause
+	// a warning later.
 	if onlyWaited {
 		return "", deleteOldData(oldData)
 	}

@@ -177,9 +177,9 @@ func (n *Node) addLogStatus(o *wire.Overview, s *session) {
 	}
 }
 
-// lowClusterVersion returns a message if all members support a higher cluster version than the one in use. This can happen after
-// an older backup is restored. The result is "" if the cluster version is not low, or if the overview does not come from a leader
-// that has heard from all members.
+// lowClusterVersion returns a message if all members support a higher cluster version than the one in use, which can happen after
+// an older backup is restored. Otherwise it returns "". It also returns "" unless the overview comes from a leader that has heard
+// from all members.
 func lowClusterVersion(o wire.Overview) string {
 	supported := uint32(state.MaxClusterVersion)
 	for _, member := range o.Nodes {

@@ -402,8 +402,8 @@ func (n *Node) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	p := wire.ProblemOf(err)
 	p.Detail = errtext.TextWithPrivateDetails(err)
 
-	// Without a session, the DID request is not parsed, so it could be a resolution or a dereferencing. Include the error results
-	// of both.
+	// Without a session, a DID request is not parsed, so it is unknown whether the client wants a resolution or a dereferencing.
+	// Include the error result for each.
 	whole := lookup.DIDProblem{Problem: p}
 	if strings.HasPrefix(r.URL.Path, wire.PathIdentifiers) {
 		whole.Resolution = lookup.NewFailedDIDResolution(p)

@@ -78,8 +78,8 @@ func Validate(settings any) error {
 	return nil
 }
 
-// HasDefaultInHelpText reports whether the help text states the default in words. The code that uses such a setting interprets 0
-// itself.
+// HasDefaultInHelpText reports whether the help text states the default in words. Such a setting stays 0 when it is unset, and
+// the code that uses it applies the default.
 func (f Field) HasDefaultInHelpText() bool { return strings.Contains(f.Tag.Get("help"), "(default") }
 
 // IsNumber reports whether the setting is a number, a size or a duration.
@@ -121,9 +121,9 @@ func (f Field) checkBounds() (advice string) {
 	return advice
 }
 
-// ClusterWideValues returns the settings that are tagged "shared", as a map from name to text. Nodes of different releases compare
-// these strings, so their format must not change. Paths may differ between machines, so any non-empty path becomes the word
-// "set".
+// ClusterWideValues returns the settings that are tagged "shared", as a map from name to text. Nodes of different releases
+// compare these strings, so their format must not change. Paths may differ between machines, so any non-empty path becomes the
+// word "set".
 func ClusterWideValues(settings any) map[string]string {
 	texts := map[string]string{}
 	for _, f := range TaggedFields(settings) {

@@ -57,7 +57,8 @@ type ServerTimeSource interface {
 	Now() (now time.Time, known bool)
 }
 
-// ClockComparison is the same moment on the local and the server clock. The two times are equal if the offset is small or unknown.
+// ClockComparison is the same moment on the local and the server clock. The two times are equal if the offset is small or
+// unknown.
 type ClockComparison struct {
 	Local  time.Time
 	Server time.Time

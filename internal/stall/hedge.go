@@ -1,6 +1,6 @@
-// Package stall limits the wait for an unresponsive peer, without failing a peer that is merely slow. Use TryNodesWithHedging for a request
-// that any of several nodes can serve. Use WatchWithPings, LivenessTransport or IdleTimeoutTransport for a call of unbounded
-// duration.
+// Package stall limits the wait for an unresponsive peer, without failing a peer that is merely slow. Use TryNodesWithHedging for
+// a request that any of several nodes can serve. Use WatchWithPings, LivenessTransport or IdleTimeoutTransport for a call of
+// unbounded duration.
 package stall
 
 import (

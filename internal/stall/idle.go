@@ -38,7 +38,7 @@ func (t IdleTimeoutTransport) RoundTrip(r *http.Request) (*http.Response, error)
 	return answer, nil
 }
 
-// The type upload wraps a request body. Its idle timer runs between reads, while the server accepts the data.
+// The type upload wraps a request body. Its idle timer runs only between reads, which is when the transport is sending the data.
 type upload struct {
 	io.ReadCloser
 	timer *time.Timer
@@ -51,7 +51,7 @@ func (u upload) Read(p []byte) (int, error) {
 	return u.ReadCloser.Read(p)
 }
 
-// The type download wraps a response body. Its idle timer runs during reads.
+// The type download wraps a response body. Its idle timer runs only during reads, which is when the caller waits for the server.
 type download struct {
 	idle   IdleTimeoutTransport
 	host   string

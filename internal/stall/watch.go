@@ -75,11 +75,12 @@ func WatchWithPings(ctx context.Context, timeout time.Duration, ping func(contex
 	return ctx, w
 }
 
-// TranslateError converts a failed call's err to a stall.UnresponsiveError if the PingWatcher cancelled the call. Otherwise it returns err.
+// TranslateError converts a failed call's err to a stall.UnresponsiveError if the PingWatcher cancelled the call. Otherwise it
+// returns err.
 func (w *PingWatcher) TranslateError(err error) error { return explain(err, w.cause()) }
 
-// explain returns "cause" if a call failed because of a stall, and err otherwise. "cause" is the reason why the call's context
-// was cancelled.
+// explain returns the context's cancellation cause instead of err if the call failed because of a stall. Otherwise it returns
+// err.
 func explain(err, cause error) error {
 	if err != nil && err != io.EOF && IsStallError(cause) {
 		return cause

@@ -34,8 +34,8 @@ func RetryUntilOKWithin(t testing.TB, timeout time.Duration, try func() error) {
 	}
 }
 
-// ConditionAsErrorFunc adapts condition() for PollUntilOK. While condition() is false, the returned function fails with an error that
-// includes the description.
+// ConditionAsErrorFunc adapts condition() for PollUntilOK. While condition() is false, the returned function fails with an error
+// that includes the description.
 func ConditionAsErrorFunc(description string, condition func() bool) func() error {
 	return func() error {
 		if condition() {
@@ -45,8 +45,8 @@ func ConditionAsErrorFunc(description string, condition func() bool) func() erro
 	}
 }
 
-// PollUntilOK calls try() on the caller's goroutine until it returns nil. When the timeout expires or ctx is done, PollUntilOK returns an error
-// that wraps the last attempt's error. In a synctest bubble, PollUntilOK uses the bubble's clock.
+// PollUntilOK calls try() on the caller's goroutine until it returns nil. When the timeout expires or ctx is done, PollUntilOK
+// returns an error that wraps the last attempt's error. In a synctest bubble, PollUntilOK uses the bubble's clock.
 func PollUntilOK(ctx context.Context, timeout time.Duration, try func() error) error {
 	for began := time.Now(); ; {
 		tried := time.Now()

@@ -30,8 +30,8 @@ func KeySeed(keyName string) []byte {
 	return seed[:]
 }
 
-// EncodeWithHighSSignature returns the compact form of an ES256 message, with its signature in high-S form. Most libraries produce a
-// high-S signature half of the time.
+// EncodeWithHighSSignature returns the compact form of an ES256 message, with its signature in high-S form. Most libraries
+// produce a high-S signature half of the time.
 func EncodeWithHighSSignature(m jws.Message) string {
 	header, payload, low := m.Parts()
 	s := new(big.Int).SetBytes(low[32:])

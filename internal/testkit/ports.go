@@ -33,8 +33,8 @@ func FreePort(t testing.TB) string {
 	return strconv.Itoa(FreeBasePort(t, 0))
 }
 
-// FreeBasePort returns a base such that base+offset is a free TCP port on 127.0.0.1 for each offset. These ports are reserved until t
-// ends.
+// FreeBasePort returns a base such that base+offset is a free TCP port on 127.0.0.1 for each offset. These ports are reserved
+// until t ends.
 func FreeBasePort(t testing.TB, portOffsets ...int) int {
 	t.Helper()
 	return reserveFor(t, "127.0.0.1", portOffsets...)
@@ -49,8 +49,8 @@ func ReserveAddress(host string) (string, error) {
 	return net.JoinHostPort(host, strconv.Itoa(port)), nil
 }
 
-// RandomLoopbackIP returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it returns
-// 127.0.0.1.
+// RandomLoopbackIP returns a random loopback address on Linux, which other programs are unlikely to use. On other systems it
+// returns 127.0.0.1.
 func RandomLoopbackIP() string {
 	if runtime.GOOS != "linux" {
 		return "127.0.0.1"

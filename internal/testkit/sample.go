@@ -13,8 +13,8 @@ func SetDeterministicRapidFlags(cases int) {
 	must(0, flag.Set("rapid.checks", strconv.Itoa(cases)))
 }
 
-// SetRapidCaseCount sets the number of cases that rapid.Check tries, until t ends. t must not be parallel, because rapid's flags are
-// global.
+// SetRapidCaseCount sets the number of cases that rapid.Check tries, until t ends. t must not be parallel, because rapid's flags
+// are global.
 func SetRapidCaseCount(t *testing.T, cases int) {
 	before := flag.Lookup("rapid.checks").Value.String()
 	t.Cleanup(func() { must(0, flag.Set("rapid.checks", before)) })

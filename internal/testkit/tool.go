@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// ToolPath returns the path of an external program that an e2e test needs, or fails t. It also searches /usr/sbin, which Debian omits
-// from a user's PATH.
+// ToolPath returns the path of an external program that an e2e test needs, or fails t. It also searches /usr/sbin, which Debian
+// omits from a user's PATH.
 func ToolPath(t testing.TB, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)

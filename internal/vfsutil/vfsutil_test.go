@@ -51,7 +51,7 @@ func TestFileCanBeCreatedInWriteOnlyDirectory(t *testing.T) {
 	}
 }
 
-// Create never overwrites a file, Replace does, and RemoveTemporaryFiles deletes what an interrupted write left behind.
+// durable.Create never overwrites a file, but Replace does. RemoveTemporaryFiles deletes what an interrupted write left behind.
 func TestFileIsOverwrittenOnlyByReplace(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")

@@ -67,7 +67,7 @@ type Proof struct {
 	Incomplete registry.Withheld
 
 	LastEndpoints []registry.Endpoint // set for a deactivated organisation
-	Watch         []string            // see resolver.Result.Watch
+	Watch         []string            // tokens under which the change feed reports a change; see resolver.Result.Watch
 }
 
 // Strand is a part of a person's data that one provider stores. Its Disclosure describes the strand in clear text. Its Acceptance

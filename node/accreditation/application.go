@@ -269,7 +269,8 @@ func sameLegalIdentity(a, b *registry.Record) bool {
 	return a.Name == b.Name && a.LEI == b.LEI && a.Jurisdiction == b.Jurisdiction
 }
 
-// CheckNameIsNotDeceptive rejects a deceptive name. A registry can hold such names, because earlier cluster versions accepted them.
+// CheckNameIsNotDeceptive rejects a deceptive name. A registry can hold such names, because earlier cluster versions accepted
+// them.
 func CheckNameIsNotDeceptive(name string) error {
 	if err := names.CheckNotDeceptive(name); err != nil {
 		return fmt.Errorf("the name %q could deceive: %w; "+

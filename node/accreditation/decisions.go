@@ -295,7 +295,7 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // warn anyway: d.Accreditation is unverified, and may overstate the current epoch
+	} else if d.Epoch > 1 { // warn anyway: if the unverified d.Accreditation overstates the epoch, d.Epoch still raises it
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all

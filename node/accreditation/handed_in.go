@@ -21,8 +21,8 @@ import (
 // for long.
 const maxNotice = 30 * 24 * time.Hour
 
-// FetchApplicationWithUpdate is like FetchApplication, but returns the application as it would be after the update. It verifies the
-// update's signature, and rejects an update that the registry would not accept at the agreed time.
+// FetchApplicationWithUpdate is like FetchApplication, but returns the application as it would be after the update. It verifies
+// the update's signature, and rejects an update that the registry would not accept at the agreed time.
 func FetchApplicationWithUpdate(ctx context.Context, c *client.Client, update *registry.Operation) (*Application, error) {
 	asked, history, err := fetchApplication(ctx, c, update.ID)
 	if err != nil {
@@ -93,8 +93,8 @@ func (f *DecisionFile) handedIn() *registry.Operation {
 	return f.heads[0]
 }
 
-// SubmissionWindow returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if the
-// file has no such update.
+// SubmissionWindow returns the time at which the file's handed-in update is due, and the deadline for sending it. ok is false if
+// the file has no such update.
 func (f *DecisionFile) SubmissionWindow() (due, deadline time.Time, ok bool) {
 	update := f.handedIn()
 	if update == nil {
@@ -105,8 +105,8 @@ func (f *DecisionFile) SubmissionWindow() (due, deadline time.Time, ok bool) {
 
 // awaitAgreedTime waits until the file's handed-in update is due. It fails at once if the approval cannot succeed.
 //
-// The registry would accept the approval a few minutes early. But the approval's status would then be dated in the future, and
-// the operator could not suspend the organisation before that date.
+// The registry would accept the approval a few minutes early, but sending it early is unsafe. Its status would be dated in the
+// future, and the operator could not suspend the organisation before that date.
 func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, status *registry.StatusStatement,
 	say func(format string, args ...any)) error {
 	update := f.handedIn()
@@ -115,7 +115,8 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	}
 
 	at := agreedTime(update)
-	// An update that retires a key must not arrive early. Add a margin, because registryTime has only whole seconds.
+	// The registry rejects an update that retires a key if it arrives early. Add a margin, because registryTime has only whole
+	// seconds.
 	if walletdir.OperationRetiresKey(update.Content) {
 		at = at.Add(2 * time.Second)
 	}

@@ -85,7 +85,7 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 }
 
 // IsApplicant reports whether an organisation is still an applicant: it has never had a status, or has only been declined. Only
-// an applicant can be declined. A decline is a suspension, and would therefore cut off an established organisation's customers.
+// an applicant can be declined, because a decline is a suspension, which would cut off an established organisation's customers.
 func IsApplicant(s wire.AccreditationStatus) bool {
 	return s.Epoch == 0 || decline.IsDecline(s.Status, s.Reason)
 }

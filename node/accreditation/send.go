@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The values of Outcome.Result. Declined is not a failure: the clerk's decision to decline was carried out.
+// The values of Outcome.Result. The result can also be Declined, which is not a failure: the clerk's decline was carried out.
 const (
 	Accredited        = "accredited"
 	AlreadyAccredited = "already-accredited"
@@ -124,8 +124,8 @@ func (f *DecisionFile) send(ctx context.Context, c *client.Client, i int, status
 // check returns an error if the organisation has changed since the operator reviewed it. The result "done" is true if the status
 // has already taken effect. head is the operation that the status refers to.
 //
-// The registry's own check is weaker. The registry accepts a status for an earlier operation with the same identity. It also lets
-// a status lift a suspension that the operator never saw.
+// This check is stricter than the registry's. The registry accepts a status for an earlier operation if the organisation's
+// identity is unchanged. It also lets a status lift a suspension that the operator never saw.
 func (d Decision) check(ctx context.Context, c *client.Client, head *registry.Operation,
 	status *registry.StatusStatement) (done bool, _ error) {
 	now, err := c.Record(ctx, status.Sub)

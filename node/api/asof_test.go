@@ -265,7 +265,8 @@ func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	})
 }
 
-// TestEvery503ResponseHasRetryAfterHeader checks that every 503 has Retry-After, and that every wait for the cluster has a timeout.
+// TestEvery503ResponseHasRetryAfterHeader checks that every 503 has Retry-After, and that every wait for the cluster has a
+// timeout.
 func TestEvery503ResponseHasRetryAfterHeader(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -352,8 +353,8 @@ func TestEvery503ResponseHasRetryAfterHeader(t *testing.T) {
 	})
 }
 
-// A node that has not heard from a leader since it started must try ReadIndex before it rejects a bounded read. A node that has
-// lost its leader rejects the read at once.
+// A node that has not heard from a leader since it started must try a linearizable read before it rejects a bounded read. A node
+// that has lost its leader rejects the read at once.
 func TestJustStartedNodeFallsBackToLinearizableRead(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -376,7 +377,7 @@ func TestJustStartedNodeFallsBackToLinearizableRead(t *testing.T) {
 			wire.PathIdentifiers + string(p.id),
 			wire.PathEvents + "?follow=false",
 		} {
-			// The node has never heard from a leader. It calls ReadIndex, and rejects the read only if that fails.
+			// The node has never heard from a leader. It tries a linearizable read, and rejects the request only if that fails.
 			asked, heard, cl.read = 0, false, nil
 			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
 				t.Errorf("%s: staleness %q after %d ReadIndex calls, want 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)

@@ -118,7 +118,7 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	from := s.renderVersion()
 	end := s.state.NextLogPosition()
 	if page := s.cachedPage(want); page != nil {
-		// Count the rendering time twice, because sending a page costs about as much as rendering it.
+		// The page is cached, but sending it costs about as much as rendering it did. So pause as if this stream had rendered it.
 		s.Throttle.PauseIfOverloaded(began.Add(-page.took))
 		return page, nil
 	}

@@ -30,8 +30,8 @@ func New(memoryLimitBytes int64) (*Group, error) {
 		return nil, fmt.Errorf("a memory limit needs Linux: %w", err)
 	}
 
-	// Create the group at the top level. In cgroup v2, this process's own group cannot limit its children, because it contains
-	// processes.
+	// With cgroup v2, create the group at the top level. This process's own group cannot be the parent, because a v2 group that
+	// contains processes cannot set limits on its child groups.
 	parent := mount
 	limitFile := "memory.max"
 	swapFile := "memory.swap.max"

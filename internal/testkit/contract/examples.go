@@ -13,8 +13,8 @@ type BodySpec struct {
 	Examples  map[string]any // example values, by name
 }
 
-// RequestAndResponseBodies returns the request and response bodies of the operations for which includeOperation returns true. That
-// function receives the OpenAPI operation object.
+// RequestAndResponseBodies returns the request and response bodies of the operations for which includeOperation returns true.
+// That function receives the OpenAPI operation object.
 func (c *OpenAPISpec) RequestAndResponseBodies(includeOperation func(operation map[string]any) bool) []BodySpec {
 	bodies := map[string]BodySpec{}
 	paths, _ := c.ResolveJSONPointer("#/paths")

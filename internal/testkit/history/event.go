@@ -33,8 +33,8 @@ func (o RequestOutcome) String() string { return [...]string{"ok", "refused", "u
 // UnknownReturnTime is the RequestEvent.Return of a call whose outcome is unknown.
 const UnknownReturnTime = time.Duration(math.MaxInt64)
 
-// Special values of RequestEvent.Staleness. NoStaleness means that the header is missing, which is a violation if the read returned a
-// record. UnknownStaleness means that the node does not know its staleness, which is a violation for a bounded read.
+// Special values of RequestEvent.Staleness. NoStaleness means that the header is missing, which is a violation if the read
+// returned a record. UnknownStaleness means that the node does not know its staleness, which is a violation for a bounded read.
 const (
 	NoStaleness      time.Duration = -1
 	UnknownStaleness time.Duration = math.MaxInt64 / 2

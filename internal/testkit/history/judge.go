@@ -15,8 +15,8 @@ type Result struct {
 	Undecided bool
 }
 
-// CheckConsistency checks the linearizability and freshness of one passport's history. All calls in the history must have ended. The timeout
-// limits the search for a linearization; 0 means no limit.
+// CheckConsistency checks the linearizability and freshness of one passport's history. All calls in the history must have ended.
+// The timeout limits the search for a linearization; 0 means no limit.
 func CheckConsistency(history *PassportHistory, searchTimeout time.Duration) Result {
 	var v Result
 	ops := history.operations()

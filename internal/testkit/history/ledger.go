@@ -13,8 +13,8 @@ type LogPositionChecker struct {
 	of map[registry.OpID]uint64
 }
 
-// RecordAndCheckPositions records the positions that a passport's events report. It returns a violation for each position that contradicts an earlier
-// one.
+// RecordAndCheckPositions records the positions that a passport's events report. It returns a violation for each position that
+// contradicts an earlier one.
 func (l *LogPositionChecker) RecordAndCheckPositions(history *PassportHistory) []Violation {
 	if l.at == nil {
 		l.at = map[uint64]registry.OpID{}

@@ -72,7 +72,7 @@ func submit(s chain, i in, o out) (bool, chain) {
 
 	switch o.outcome {
 	case Unknown:
-		// Assume that the write took effect. If it never did, the checker can linearize it last.
+		// Assume that the write took effect. If it never did, the checker can order it last, where no other call observes it.
 		return true, after
 	case OK:
 		return known || fits, after

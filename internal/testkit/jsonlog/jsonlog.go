@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// ValidateLines returns an error for the first invalid line. Each line must be one JSON object with time, level and msg, and no duplicate
-// key. A key must have the same type on all lines, except that null is always allowed. Empty lines are skipped.
+// ValidateLines returns an error for the first invalid line. Each line must be one JSON object with time, level and msg, and no
+// duplicate key. A key must have the same type on all lines, except that null is always allowed. Empty lines are skipped.
 func ValidateLines(logText string) error {
 	types := map[string]jsontext.Kind{}
 	for line := range strings.Lines(logText) {

@@ -27,7 +27,8 @@ type Process struct {
 	close func()
 }
 
-// Launch starts cmd. If cmd.Stdout or cmd.Stderr is nil, that stream is captured for Process.CapturedOutput. The caller must call Close.
+// Launch starts cmd. If cmd.Stdout or cmd.Stderr is nil, that stream is captured for Process.CapturedOutput. The caller must call
+// Close.
 func Launch(cmd *exec.Cmd) (*Process, error) {
 	log, err := newLog()
 	if err != nil {
@@ -86,8 +87,8 @@ func (p *Process) Signal(signal os.Signal) { _ = p.cmd.Process.Signal(signal) }
 // Done returns a channel that is closed when the process has ended. The command's ProcessState is set by then.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// WaitForExitCode waits for the process to exit, and returns its exit code, or -1 if a signal killed it. A process that is still running
-// after testkit.WaitTimeout is killed.
+// WaitForExitCode waits for the process to exit, and returns its exit code, or -1 if a signal killed it. A process that is still
+// running after testkit.WaitTimeout is killed.
 func (p *Process) WaitForExitCode() int {
 	select {
 	case <-p.done:

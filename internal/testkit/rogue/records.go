@@ -41,8 +41,8 @@ func (r *Registry) strandOf(id registry.ID) (strand registry.Disclosure, ok bool
 	return strand, ok
 }
 
-// UpdateOrDeactivate updates a record that Create has added, or deactivates it if record is nil. An organisation must keep its name, roles
-// and domain.
+// UpdateOrDeactivate updates a record that Create has added, or deactivates it if record is nil. An organisation must keep its
+// name, roles and domain.
 func (r *Registry) UpdateOrDeactivate(id registry.ID, record *registry.Record) {
 	if record == nil {
 		r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: id})

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Snapshot is the state of a Registry at one seal, with its signed checkpoint. It is immutable, except that FetchCosignature appends to
-// v.Note.
+// Snapshot is the state of a Registry at one seal, with its signed checkpoint. It is immutable, except that FetchCosignature
+// appends to v.Note.
 type Snapshot struct {
 	proof.Checkpoint
 	Leaves []merkle.Leaf

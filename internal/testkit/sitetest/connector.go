@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/probe"
 )
 
-// GetOrPostForm posts form to address, or sends a GET if form is nil. It follows no redirect, and returns the body and the Location
-// header.
+// GetOrPostForm posts form to address, or sends a GET if form is nil. It follows no redirect, and returns the body and the
+// Location header.
 func (s *Site) GetOrPostForm(jar http.CookieJar, address string, form url.Values) (body, location string) {
 	s.T.Helper()
 	c := &http.Client{Jar: jar, Timeout: Timeout,

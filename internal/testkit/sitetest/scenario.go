@@ -39,8 +39,8 @@ func RunScenario(t testing.TB, dcannPath string, scenario func(*Scenario)) {
 	}
 }
 
-// Must checks err, and fails the scenario if err is not nil. It exits the calling goroutine if any goroutine has failed the
-// scenario.
+// Must fails the scenario if err is not nil. If the scenario has failed, here or in another goroutine, Must exits the calling
+// goroutine.
 func (d *Scenario) Must(err error) {
 	if err != nil || d.Ctx.Err() != nil {
 		d.fail(err)

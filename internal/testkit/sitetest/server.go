@@ -108,8 +108,9 @@ func (p *Process) Kill() {
 	}
 }
 
-// EnableLogFiles makes all runs of a server append to the server's LogFile instead of Process.CapturedOutput. It also keeps the
-// site's directory if the test fails. Use it for long tests, and call it before WithEnv and WithCommandPrefix.
+// EnableLogFiles sends each server's output, from all its runs, to its LogFile instead of Process.CapturedOutput. It also keeps
+// the site's directory if the test fails. Use it for long tests. Call it before WithEnv and WithCommandPrefix, which copy the
+// site.
 func (s *Site) EnableLogFiles() { s.keepsLogs = true }
 
 // LogFile returns the path of the file to which the named server logs after a call to EnableLogFiles.

@@ -113,7 +113,7 @@ func (s *Site) WithMemoryLimit(maxBytes int64) (*Site, error) {
 	return s.WithCommandPrefix(group.CommandPrefix()...), nil
 }
 
-// Must checks err, and ends the test if err is not nil.
+// Must fails the test at once if err is not nil.
 func (s *Site) Must(err error) {
 	s.T.Helper()
 	if err != nil {

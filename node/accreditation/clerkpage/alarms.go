@@ -16,8 +16,8 @@ import (
 func (r *row) Alarm() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
 // The method unapproved detects an application that is accredited in the registry, although the clerks' last decision on it was
-// not an approval. The method returns that decision, or nil. An approval covers the whole record, so decisions older than an
-// approval are ignored.
+// not an approval. The method returns that decision, or nil. It reads the notes newest first, and stops at an approval, because
+// an approval covers the whole record.
 func (r *row) unapproved() *note {
 	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
 	for i, n := range r.Notes {
@@ -37,9 +37,9 @@ func (r *row) unapproved() *note {
 	return nil
 }
 
-// overruled returns the clerks' last decision if a submitted file has put an earlier decision into effect instead. The earlier
-// decision can be a decline. It can also be an approval that disagrees with the last decision about whether the owner has
-// changed.
+// overruled returns the clerks' last decision if a submitted file has put an earlier decision into effect instead, or else nil.
+// The earlier decision is a decline or an approval. Two approvals differ if they disagree on whether the owner has changed, and
+// so set different epochs.
 func (r *row) overruled() *note {
 	if len(r.Notes) == 0 {
 		return nil

@@ -52,7 +52,8 @@ func (v view) staleness(read string) string {
 	return ""
 }
 
-// Warned returns a fingerprint of the displayed warnings, so that the clerk's checkbox cannot acknowledge a later warning.
+// Warned returns a fingerprint of the displayed warnings. The form's checkbox sends it back, so that ticking the box acknowledges
+// only the warnings that the clerk saw.
 func (v view) Warned() string { return digest(v.Warnings()) }
 
 func digest(values ...any) string {
@@ -78,7 +79,7 @@ func (d *Server) read(ctx context.Context, typed string, checkAgain bool) (v vie
 		return v, err
 	}
 
-	// Wait for the list first, so that the application is not out of date by the time it is shown.
+	// Wait for the list before fetching the application. A scan can be slow, and the application could change meanwhile.
 	if _, err := d.cache.current(ctx); err != nil {
 		return v, err
 	}
@@ -127,7 +128,7 @@ var buttonLabels = map[accreditation.Verdict]string{
 	"":                               "Withdraw decision",
 }
 
-// showUnsaved shows a form that could not be handled, so that the clerk can send it again.
+// showUnsaved shows an error page with the submitted form, so that the clerk can send the form again.
 func (d *Server) showUnsaved(w http.ResponseWriter, r *http.Request, why error) error {
 	id := r.FormValue("id")
 	content := map[string]any{"ID": id, "Form": r.PostForm, "Why": why.Error()}

@@ -14,10 +14,10 @@ import (
 // list.
 const (
 	listLife = time.Minute // the minimum time for which a list is cached
-	// lifePerScan extends the caching of a slow list. The list is cached for at least this many times as long as its scan took.
+	// lifePerScan limits how often a slow scan runs: a list is cached for at least lifePerScan times its scan's duration.
 	lifePerScan = 10
-	// quickScan is the duration below which a scan counts as quick. A request waits for an expired list to be refreshed only if
-	// scans are quick.
+	// quickScan is how long a request waits for an expired list to be refreshed. The request does not wait at all if the last
+	// scan took at least this long.
 	quickScan = 2 * time.Second
 )
 

@@ -21,8 +21,8 @@ type row struct {
 	reopened bool // true if the organisation was declined in the registry, but is back in the queue; see setNotes
 }
 
-// Decided returns the newest note if that note applies to the current application. If it does not apply and the organisation is
-// not in the queue, Decided returns the note from Alarm. In all other cases it returns a note with an empty verdict.
+// Decided returns the clerks' current decision, which is the newest note if that note applies to the current application. Failing
+// that, an organisation that has left the queue gets the note from Alarm, if any. Otherwise the verdict is empty.
 func (r *row) Decided() note {
 	if len(r.Notes) > 0 && r.Notes[0].appliesTo(&r.Entry) {
 		return r.Notes[0]
@@ -40,7 +40,8 @@ func (r *row) toSign() bool {
 	return r.Waits != "" && n.NeedsSignature() && !isInForce
 }
 
-// StillInFile returns a decision that the clerk has changed after it was downloaded in a file. It returns nil if there is none.
+// StillInFile returns a decision that is in a downloaded file, but that the clerk has since changed. It returns nil if there is
+// none.
 func (r *row) StillInFile() *note {
 	now := r.Decided()
 	for _, n := range r.Notes {
@@ -100,7 +101,7 @@ type tab struct {
 	Current bool
 }
 
-// rereadWait is how long the list page waits to learn whether downloaded decisions have been submitted.
+// rereadWait is the list page's timeout for refetching the organisations that have a decision in a downloaded file.
 const rereadWait = 2 * time.Second
 
 // currentRows returns the cached list and its rows. It refetches each organisation that has a decision in a downloaded file,
