@@ -47,7 +47,7 @@ func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, 
 	}
 
 	file, err := s.Source.Open(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: s.connected}), name)
-	s.newRoot = s.newRoot || err == nil // every file opened before the timestamp is a root
+	s.newRoot = s.newRoot || err == nil // only newer roots are requested before the timestamp
 	return file, err
 }
 

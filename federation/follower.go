@@ -373,8 +373,8 @@ func (f *Follower) Run(ctx context.Context, refreshInterval time.Duration, onRef
 	}
 }
 
-// The method interval returns the delay before the next refresh. That is the "every" argument, or less while a source is
-// unusable.
+// The method interval returns the delay before the next refresh. That is the "every" argument, capped at sourceRetryInterval
+// while a source is unusable.
 func (f *Follower) interval(every time.Duration) time.Duration {
 	if errors.Join(f.SourceErrors()...) != nil {
 		return min(every, sourceRetryInterval)

@@ -169,7 +169,7 @@ func TestBoardCanReplaceStolenKeys(t *testing.T) {
 	fx.wantError(fx.propose().Sign(fx.published(), fx.keys["ben"], fx.now), registry.Forbidden, "no member")
 	fx.wantError(board.RenewTimestamp(t.Context(), fx.dir, fx.keeper, stolen, fx.now), registry.Forbidden, "online key")
 
-	// A follower that still has the old copy of the zone can pin the new root.
+	// A follower can switch its pinned root to the new root, even though its local copy still holds the old zone.
 	restoreRotatedFiles := fx.backup()
 	first := fx.root
 	repinned := t.TempDir()

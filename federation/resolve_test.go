@@ -145,7 +145,7 @@ func TestLookupFailsUntilZoneWithNewKeyIsFetched(t *testing.T) {
 	resolve := fx.newResolveFunc(fx.follower)
 	fx.wantError(errorOf(resolve(0)), resolver.Unverifiable, "accredits with the key")
 
-	// If the node cannot serve the log entry with its zone version, the lookup fails as Unreachable.
+	// If the node cannot serve the log entry that records the registry's zone version, the lookup fails as Unreachable.
 	view := fx.registry.SealAndSnapshot()
 	uncached := fx.newResolver(fx.follower)
 	defer uncached.Close()

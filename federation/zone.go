@@ -255,8 +255,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 				r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
 			// The version of a snapshot or timestamp is the time of signing. Without this check, a thief of the online key could
-			// sign a file that expires at once, and so take the zone out of service. Root and targets always pass the check.
-			// Their versions are small numbers, which correspond to Unix times far in the past.
+			// sign a file that expires at once, and so take the zone out of service. Root and targets always pass the check,
+			// because their versions are small numbers, which correspond to Unix times far in the past.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}

@@ -197,7 +197,7 @@ func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 // The method published fetches a node's published checkpoint, including its cosignatures, and verifies the log's signature.
 func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
 	signed, err := node.Checkpoint(ctx)
-	// Report every error as Unavailable, because an error from one node must not end the audit.
+	// Report every failed request as Unavailable, because an error from one node must not end the audit.
 	if err != nil {
 		return c, registry.Errorf(registry.Unavailable, "cannot fetch the checkpoint: %v", err)
 	}

@@ -89,7 +89,7 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f.AppendFillerLeaves(batchLeaves + 1000)
 	v := f.SealAndSnapshot()
 
-	// On a busy machine, the audits below can take so long that the seal would be too old for a running clock.
+	// Freeze the auditor's clock. On a busy machine, the audits below can take so long that the seal would become too old.
 	sealedAt := time.Now()
 	f.config.Now = func() time.Time { return sealedAt }
 

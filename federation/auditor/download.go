@@ -118,8 +118,8 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 }
 
 // The method reuse copies full tiles from the log that the auditor stored before a restore. A tile is copied only if it has the
-// same hash in the target log. This is needed when the old state could not be rewound. Copying saves most downloads, because a
-// restored registry's log begins with the leaves in the backup.
+// same hash in the target log. If the old state could not be rewound, the new log is audited from its first leaf. Copying then
+// saves most downloads, because a restored registry's log begins with the leaves in the backup.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)

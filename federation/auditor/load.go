@@ -46,8 +46,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, err
 	}
 
-	// Look for the log from before a restore. If there is no usable one, all leaves are downloaded. Only OS errors are handled
-	// here. FindLostEntries reports all other errors.
+	// Look for the log from before a restore. If there is no usable one, all leaves are downloaded. Fail only if a transient OS
+	// error may have hidden that log. FindLostEntries reports all other errors.
 	m.former, err = formerLog(a.config.Data, origin)
 	_, timeline := proof.SplitOrigin(origin)
 	needsRewind := timeline > 1 && m.audited.Size == 0
@@ -233,7 +233,7 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	}
 
 	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
-		// Stop if the log has ended. Anyone can trigger this replay, which would delay the audit of the new log.
+		// Stop if a newer log has replaced this one. Otherwise anyone could delay the new log's audit by triggering this replay.
 		if m.hasEnded() {
 			return errEnded(m.target.Origin)
 		}

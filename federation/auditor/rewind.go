@@ -42,7 +42,7 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	err := a.copyFormerState(m)
 	if err == nil {
 		err = s.rewind(ctx, m)
-		// Only a failed rewind is remembered. A failed copy is cheap to retry.
+		// Do not retry a rewind that found the former log unusable. A failed copy of the state is cheap, and so is retried.
 		m.rewindFailed = isUnusable(err)
 	}
 

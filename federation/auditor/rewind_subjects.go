@@ -52,7 +52,7 @@ func (m *mirror) removeLost(ctx context.Context, formerLeaves *os.File, log merk
 	return m.state.CommitUpdate(update, auditstore.LogPosition{Position: at, LogRoot: log.Root()}, nil)
 }
 
-// subjectSet holds the Merkle openings and audit states of some subjects in memory. It implements audit.Subjects.
+// subjectSet holds the map entries (merkle.Opening) and audit states of some subjects in memory. It implements audit.Subjects.
 type subjectSet map[merkle.Key]*subject
 
 type subject struct {
@@ -92,7 +92,7 @@ func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.Lo
 // only the leaves whose subject is in the set.
 func (m *mirror) recompute(ctx context.Context, set subjectSet, size int64) (audit.Position, error) {
 	country, _ := proof.SplitOrigin(m.target.Origin)
-	set[merkle.PolicyKey(string(country))] = new(subject) // audit.Position must list the policy's leaves
+	set[merkle.PolicyKey(string(country))] = new(subject) // always replay the policy's leaves, which audit.Position must list
 
 	rules := audit.NewChecker(m.target.Origin, audit.Position{})
 	err := readLeaves(m.file, 0, size, func(leaves []merkle.Leaf) error {

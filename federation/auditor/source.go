@@ -140,9 +140,9 @@ func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []
 	}
 
 	country, _ := proof.SplitOrigin(m.target.Origin)
-	// The policy sets how long the recovery of a passport must wait. Without the policy, the replay assumes a shorter wait, and
-	// so checks less strictly. Ignore the cancellation of ctx, so that the sender of a checkpoint cannot weaken the check by
-	// disconnecting.
+	// The policy sets the recovery window, which must pass before a passport is erased or marked as moved. Without the policy,
+	// the replay assumes the shortest allowed window, and so checks less strictly. Ignore the cancellation of ctx, so that the
+	// sender of a checkpoint cannot weaken the check by disconnecting.
 	b, err := s.node.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)
 	if err != nil || b.Policy == nil {
 		return nil

@@ -91,7 +91,7 @@ func (c *CountryRequestBuilder) QueryEndpoints(ctx context.Context, urls []strin
 // that the reported log is current.
 func askEndpoints(ctx context.Context, env CountryRequestDependencies, urls []string) ([]endpointAnswer, error) {
 	var earlier error // the previous round's error
-	// Keep this error across rounds, because the node that reported a restore may go down.
+	// Remember across rounds that a log has ended, because the node that reported the restore may go down.
 	var ended error
 	deadline := time.Now().Add(env.Retry)
 	for {

@@ -110,7 +110,7 @@ func addSuccessorKeys(ctx context.Context, env CountryRequestDependencies, entry
 		return timeline, nil
 	}
 
-	// Do not name the key as a successor again. The key could then replace the policy even after it is withdrawn.
+	// Do not name the key as a successor again, because that would let it replace the policy even after it is withdrawn.
 	env.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
 		"name the previous operator's keys with --drop-key", key)
 	err = addPolicyKeys(ctx, env, entry, root, timeline, answers)

@@ -128,8 +128,8 @@ func checkClaims(env CountryRequestDependencies, chain []acceptedPolicy, timelin
 	newest := chain[len(chain)-1]
 	isCurrent = true
 
-	// Compare the endpoints of all timelines: an attacker can forge a chain with a withdrawn key, and serve it from a node that
-	// claims a later timeline.
+	// Check every endpoint, whichever timeline it reports. An attacker can forge a chain with a withdrawn key, and serve it from
+	// a node that claims a later timeline.
 	for _, a := range answers {
 		claimed := a.who.Policy
 		signed := newest

@@ -55,8 +55,9 @@ func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s te
 	return s
 }
 
-// changesOperator reports whether the changed entry hands the country to a new operator. A new operator cannot replace the policy
-// until the zone has changed. A log that names a Successor key marks such a handover, except in two cases:
+// changesOperator reports whether the changed entry hands the country to a new operator. A handover needs no warning about
+// removed keys, because the new operator cannot replace the policy until the zone has changed. A log that names a Successor key
+// marks a handover, except in two cases:
 //
 //   - The key was already a Successor key before the change.
 //   - The key is already an accreditation key, and the log's host is unchanged. The host matters because the previous operator

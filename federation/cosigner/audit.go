@@ -85,7 +85,7 @@ type AuditRunner struct {
 
 	// The fields below are used only by the goroutine that runs AuditRunner.follow.
 	compared string              // origin of the last log that reportLoss has checked
-	loss     auditor.LostEntries // the entries lost in the restore that began the compared log
+	loss     auditor.LostEntries // the entries lost in the restore that began that log
 }
 
 const (
@@ -102,7 +102,7 @@ func (a *AuditRunner) nodes(urls string, transport http.RoundTripper) (nodes []*
 	if a.env.Cosigner == nil {
 		o.Retry = max(o.Retry, a.env.Retry)
 	}
-	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
+	if strings.Contains(urls, ",") { // move on to another node quickly, so that a hung node does not delay checkpoints
 		o.Timeout = min(a.env.Timeout, 3*time.Second)
 	}
 

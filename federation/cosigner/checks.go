@@ -73,8 +73,8 @@ func (r *watchedLogs) setAudit(country registry.Country, a lastAudit) {
 	r.audits[country] = a
 }
 
-// lastAudits returns the most recent audit result for each country. While a suspicion is being confirmed, the result has the
-// cause "suspicion". Confirming can take hours.
+// lastAudits returns the most recent audit result for each country. While an auditor confirms a suspected rule violation, its
+// result has the cause "suspicion". Confirming can take hours.
 func (r *watchedLogs) lastAudits() map[registry.Country]lastAudit {
 	r.mu.Lock()
 	defer r.mu.Unlock()

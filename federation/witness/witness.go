@@ -82,7 +82,7 @@ const checkpointFile = "checkpoint"
 
 // refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Monitors read the stored
 // checkpoint. Without a refresh, they would mistake an idle log for a stale one. The witness does not store the checkpoint on
-// every request, because anybody can replay a request.
+// every request, because anybody could then cause disk writes by replaying a request.
 const refreshInterval = 10 * time.Minute
 
 // Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the

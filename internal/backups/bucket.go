@@ -78,8 +78,8 @@ func (b *bucket) listOriginals(ctx context.Context, prefix string) ([]File, erro
 // listWith returns the oldest listed version of each object. S3 lists an object's versions newest first.
 //
 // After a failure, the listing resumes at the last object seen, because that object's older versions may be on the failed page.
-// The resume point may also be just after a subfolder. That skips no object, because each page from S3 lists its objects before
-// its subfolders.
+// The listing may also resume just after a subfolder. Doing so skips no object, because each page from S3 lists its objects
+// before its subfolders.
 func (b *bucket) listWith(ctx context.Context, options minio.ListObjectsOptions) (files []File, err error) {
 	lastKey := options.StartAfter
 	wait := outage{bucket: b}

@@ -187,8 +187,8 @@ func TestBucketRegionIsLearnedFromErrorResponse(t *testing.T) {
 	f.expectContent(f.backups()[0], []byte("rows"))
 }
 
-// Expired files are deleted before the backup is stored. A failed deletion must not be retried for long, because the server times
-// out within minutes.
+// Expired files are deleted before the backup is stored. A failed deletion must not be retried for long, because the server that
+// waits to send the backup times out within minutes.
 func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	// Make three backups, because the two newest are never deleted before the next one is stored.

@@ -17,8 +17,8 @@ import (
 const (
 	minPartSize = 8 << 20
 
-	// uploadWindow limits the bytes in flight, except that two parts may always be in flight. Parallel parts keep a high-latency
-	// link busy.
+	// uploadWindow limits the bytes in flight, but always allows two parts, however large. Sending parts in parallel keeps a
+	// high-latency link busy.
 	uploadWindow = 48 << 20
 )
 
@@ -39,8 +39,8 @@ type upload struct {
 	cancel context.CancelFunc
 	bucket *bucket
 
-	// The field "name" holds the earlyName that was passed to bucket.create. If the file has only one part, upload.commit may
-	// rename the file.
+	// The field "name" holds the name that was passed to bucket.create. If the file fits in one part, nothing is sent before
+	// upload.commit, which may therefore use another name.
 	name      string
 	multipart *s3.Upload // nil until the first part is full, and nil again after the commit
 	partSize  int64

@@ -31,7 +31,7 @@ type ChangeFile struct {
 }
 
 // changesName matches the name of a change file. These names sort before the names of a registry's backups, so the last file in a
-// directory is still a backup.
+// sorted listing is a full backup, not a change file.
 var changesName = regexp.MustCompile(`^changes-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.TimelineIDPattern + `)-(\d+-\d+-\d+)\.changes(?:\.age)?$`)
 
 const rangeLayout = "%d-%d-%d"

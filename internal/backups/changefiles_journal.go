@@ -17,7 +17,7 @@ import (
 // apps/gate/DESIGN.md, "Copies of the journal".
 
 // JournalPosition identifies a point in a gate's revocation journal. If a journal is rolled back and then grows again, the same
-// offset gets a different digest. The reason is that entries contain random IDs and exact times.
+// offset gets a different digest, because entries contain random IDs and exact times.
 type JournalPosition struct {
 	Offset int64
 	Digest uint64 // hash of the last bytes before Offset
@@ -35,7 +35,7 @@ type JournalOrigin struct {
 type JournalChangeFile struct {
 	File
 	JournalOrigin
-	Time     time.Time       // the time at which the journal ended at the position End
+	Time     time.Time       // the time at which End was the journal's end
 	Whole    bool            // true if the file starts at the journal's first byte, and not at Previous
 	Previous JournalPosition // the end of the previous change file; zero if there is none
 	End      JournalPosition

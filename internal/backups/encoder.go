@@ -49,7 +49,7 @@ func (e *encoder) finish(copyErr error) error {
 		copyErr = e.cipher.Close()
 	}
 
-	// Report a write error first, because the source misreports it as a truncated backup.
+	// A write error takes precedence over copyErr, which would misreport the failure as a truncated backup.
 	if e.out.err != nil {
 		return fmt.Errorf("cannot write the backup: %w. The latest backups are unchanged", e.out.err)
 	}

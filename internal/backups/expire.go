@@ -11,8 +11,8 @@ import (
 // This file removes the files that have expired under --keep. Removing them matters, because old files hold data that holders
 // have since erased. A failed removal is only a warning, so that it never fails a backup.
 
-// maxFailedRemovals is the number of failed removals after which a run gives up. A bucket that rejects this many would reject
-// thousands.
+// maxFailedRemovals is the number of failed removals after which a run gives up. A bucket that rejects this many would probably
+// reject all the remaining files too, and there may be thousands.
 const maxFailedRemovals = 20
 
 // minKeepBefore is the minimum number of backups to keep until a new one is complete. One is not enough, because retention reads
@@ -163,8 +163,8 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn considers only the backups of the node that made the newest backup. It returns the oldest backup that change files
-// can build on, and the number of good backups.
+// oldestOwn returns a node's oldest backup that change files can build on, and the number of its good backups. The node is the
+// one that made the backup in the "newest" argument.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
 	for _, b := range slices.Backward(backups) {

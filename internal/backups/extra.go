@@ -14,8 +14,8 @@ import (
 // whose Raft log is always too short would fill the disk.
 const maxExtras = 3
 
-// checkExtra returns an error if another extra backup would exceed maxExtras, or leave no space for the next regular backup.
-// Only a regular backup triggers retention.
+// checkExtra returns an error if another extra backup would exceed maxExtras, or leave no space for the next regular backup. That
+// space is reserved because only a regular backup triggers retention.
 func (j job) checkExtra(ctx context.Context, c chain, timeline string) error {
 	if c.extras(timeline) >= maxExtras {
 		return fmt.Errorf("%d extra backups were made since the last regular one, so no further one is made: "+

@@ -84,8 +84,8 @@ func (p *RestorePlan) chooseTimeline(all []Timeline, until time.Time) error {
 			candidates = append(candidates, t)
 		}
 	}
-	// If there is only one timeline, use it even if its files are dated after --until. Such a backup may still hold only entries
-	// from before that time.
+	// If there is only one timeline, use it even if its files are dated after --until. A backup dated after that time may still
+	// hold only entries from before it.
 	if len(candidates) == 0 && len(all) == 1 {
 		candidates = all
 	}
@@ -189,7 +189,8 @@ func (p *RestorePlan) warnOfRollback() {
 	}
 }
 
-// SortBackups sorts p.Backups by descending Raft index. Call it again after filling in the index of a stale backup.
+// SortBackups sorts p.Backups by descending Raft index. Call it again after setting a backup's Index, as a restore does for a
+// stale backup once it has read the backup's header.
 func (p *RestorePlan) SortBackups() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }

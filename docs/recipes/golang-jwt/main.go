@@ -25,7 +25,7 @@ func main() {
 		log.Fatal("expected the arguments GRANT PASSPORT COMPANY")
 	}
 
-	// Only for Ed25519 keys, whose algorithm golang-jwt knows as EdDSA.
+	// This is needed only for Ed25519 keys: golang-jwt calls their algorithm EdDSA.
 	jwt.RegisterSigningMethod("Ed25519", func() jwt.SigningMethod { return jwt.SigningMethodEdDSA })
 
 	grant, err := verify(os.Args[1], os.Args[2], os.Args[3])
@@ -53,7 +53,7 @@ type claims struct {
 func verify(text, passport, company string) (*claims, error) {
 	keyOf := func(token *jwt.Token) (any, error) {
 		key, err := findKey(token, passport, "/jwks")
-		if err != nil { // a key that the resolver has not cached may belong to a new device
+		if err != nil { // bypass the resolver's cache, which may lack the key of a new device
 			return findKey(token, passport, "/jwks?consistency=linearizable")
 		}
 		return key, nil
@@ -92,7 +92,7 @@ func findKey(token *jwt.Token, passport, route string) (any, error) {
 
 var pathCharacters = regexp.MustCompile(`^[\w.~/-]+$`)
 
-// invalidPath reports whether a path could lead out of the endpoint. The holder writes the paths herself.
+// invalidPath reports whether a path could lead out of the endpoint. A grant's paths are untrusted input from the holder.
 func invalidPath(path string) bool {
 	return !pathCharacters.MatchString(path) || !fs.ValidPath(path) || path == "."
 }
@@ -117,7 +117,7 @@ func endpointOf(vault string) (string, error) {
 	return found.Record.Endpoints[0].URL, nil
 }
 
-// resolve reads a record from the resolver, or what suffix names below it.
+// resolve fetches a record from the resolver. A suffix, such as "/jwks", is appended to the record's URL.
 func resolve(id, suffix string, into any) error {
 	client := http.Client{Timeout: 30 * time.Second}
 	answer, err := client.Get(os.Getenv("RESOLVER") + "/v1/records/" + url.PathEscape(id) + suffix)

@@ -88,14 +88,14 @@ func keysOf(passport, kid string) (jwk.Set, error) {
 		return cached, nil
 	}
 
-	// A key that the resolver has not cached may belong to a new device.
+	// Bypass the resolver's cache, which may lack the key of a new device.
 	fresh := jwk.NewSet()
 	return fresh, resolve(passport, "/jwks?consistency=linearizable", fresh)
 }
 
 var pathCharacters = regexp.MustCompile(`^[\w.~/-]+$`)
 
-// invalidPath reports whether a path could lead out of the endpoint. The holder writes the paths herself.
+// invalidPath reports whether a path could lead out of the endpoint. A grant's paths are untrusted input from the holder.
 func invalidPath(path string) bool {
 	return !pathCharacters.MatchString(path) || !fs.ValidPath(path) || path == "."
 }
@@ -120,7 +120,7 @@ func endpointOf(vault string) (string, error) {
 	return found.Record.Endpoints[0].URL, nil
 }
 
-// resolve reads a record from the resolver, or what suffix names below it.
+// resolve fetches a record from the resolver. A suffix, such as "/jwks", is appended to the record's URL.
 func resolve(id, suffix string, into any) error {
 	client := http.Client{Timeout: 30 * time.Second}
 	answer, err := client.Get(os.Getenv("RESOLVER") + "/v1/records/" + url.PathEscape(id) + suffix)

@@ -15,8 +15,8 @@ import (
 
 func compareKeys(a, b merkle.Key) int { return bytes.Compare(a[:], b[:]) }
 
-// A merkle.Row is a list of versions, each made of a log size and an opening. An auditor needs only the newest map, so each of
-// its rows has a single version. That version's log size is always 0, and is not stored.
+// A merkle.Row is a list of versions, each made of a log size and a map entry (merkle.Opening). An auditor needs only the newest
+// map, so each of its rows has a single version. That version's log size is always 0, and is not stored.
 const (
 	sizeBytes    = 8
 	openingBytes = 41

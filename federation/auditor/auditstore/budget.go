@@ -78,8 +78,8 @@ func (b *MemoryBudget) isResized(d *database, subjects int64) bool {
 	return b.extraFor(own) != own.extra
 }
 
-// extraFor returns the current limit for own.extra. A large store is entitled to an equal share of the budget, but gets less
-// until the other stores have shrunk their memtables. The caller holds b.mu.
+// extraFor returns the current limit for own.extra. Large stores get equal shares of the budget, but a store gets less while
+// other stores still hold more than their share. The caller holds b.mu.
 func (b *MemoryBudget) extraFor(own *share) int64 {
 	if !own.large {
 		return 0

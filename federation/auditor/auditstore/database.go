@@ -76,12 +76,12 @@ func (d *database) open() error {
 }
 
 func (d *database) openPebble() error {
-	// Pebble would take the lock itself, but its error could then be mistaken for damage.
+	// Lock the directory before pebble.Open does, because a locking error from Open could be mistaken for damage.
 	if err := d.fs.MkdirAll(d.dir, 0o700); err != nil {
 		return pebbledisk.WrapFileError(err)
 	}
 	lock, err := pebble.LockDirectory(d.dir, d.fs)
-	// An error that is not from the system means that closeAfterRecovery still holds the lock.
+	// An error without an errno means that this process still holds the lock, in closeAfterRecovery.
 	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem {
 		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
 	}
@@ -184,7 +184,7 @@ func (d *database) close() error {
 func (d *database) closeAfterRecovery() {
 	d.finishPending()
 	if d.db != nil {
-		_ = d.db.Flush() // flush, so that no write is waiting for space when the disk is closed
+		_ = d.db.Flush() // waits until no write is blocked on disk space, so that d.disk can be closed
 	}
 	_ = d.closeNow() // database.close has already reported the disk error
 }

@@ -104,7 +104,7 @@ func (s *Store) LoadMerkleMap(ctx context.Context) error {
 	return nil
 }
 
-// LogPosition returns the head after the last commit.
+// LogPosition returns the store's head: its position in the log as of the last commit.
 func (s *Store) LogPosition() LogPosition { return s.head }
 
 // Tile implements merkle.Tiles for the levels above 0.

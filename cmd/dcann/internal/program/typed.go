@@ -145,7 +145,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 	case "frequency":
 		return input.NormaliseFrequency(typed), nil
 	case "country", "jurisdiction":
-		if f.Value.Type() == "string" { // skip the --country flag of "dcann zone", which lists files
+		if f.Value.Type() == "string" { // in "dcann zone", --country is a list of files, not a country code
 			country, err := input.ParseCountry(typed)
 			return string(country), err
 		}

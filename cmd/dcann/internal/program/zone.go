@@ -19,7 +19,7 @@ type ZoneFlags struct {
 	root    string
 }
 
-// AddTo adds --zone and --zone-root. Several commands may share them.
+// AddTo adds --zone and --zone-root. Several commands may share one ZoneFlags.
 func (z *ZoneFlags) AddTo(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
 
 // The method set returns the flag set, and creates it if needed. A command can therefore read the flags' environment variables

@@ -38,8 +38,8 @@ type zoneRefresh struct {
 	reported atomic.Bool // a caller has received the result
 }
 
-// reusable reports whether another caller can share this refresh. If the refresh ended without any zone, each later caller starts
-// a new attempt.
+// reusable reports whether another caller can share this refresh. A running refresh can always be shared. A finished one can be
+// shared while it is recent, unless it produced no zone and a caller has already received that result.
 func (r *zoneRefresh) reusable() bool {
 	select {
 	case <-r.done:

@@ -98,8 +98,8 @@ func (b BackupSettings) S3Options() s3.Options {
 const RollbackWarningPrefix = "the server will be held at its next start: "
 
 // CheckEncryptionConfigured returns an error if backups will fail for a server with this country and data directory. If the
-// server has never made a backup, the error is only a Warning, because there may be no backup timer yet. If the server has made
-// one, the error is a hard error, because an existing timer may depend on unencrypted backups.
+// server has never made a backup, the error is only a Warning, because there may be no backup timer yet. If the server has made a
+// backup, the error is not a Warning, because an existing timer may rely on unencrypted backups.
 func (b BackupSettings) CheckEncryptionConfigured(country registry.Country, dataDir string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoEncryptionValue(value) }):

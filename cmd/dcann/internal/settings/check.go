@@ -40,7 +40,7 @@ func CheckConfigFile(session *program.Session, kinds []Kind, path string) Config
 		return result
 	}
 
-	// Use the environment only if it belongs to this file's server, as it does inside the server's container.
+	// Take settings from the environment only if DCANN_CONFIG names this file, as it does inside the server's container.
 	env := map[string]string{program.PassphraseEnvName: session.Env[program.PassphraseEnvName]}
 	if sameFile(path, session.Env[program.EnvName("config")]) {
 		env = session.Env

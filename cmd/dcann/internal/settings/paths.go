@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Flag annotations for AnnotateFlags. With IsPath, the value is a path. With IsSocket, it may be unix:PATH. With IsKey, it is
-// [ID=]PATH.
+// Flag annotations for AnnotateFlags. Each marks a flag whose value can contain a path. The value's form is PATH for IsPath,
+// unix:PATH for IsSocket, and [ID=]PATH for IsKey.
 const (
 	IsPath   = "dcann_path"
 	IsSocket = "dcann_socket"
@@ -89,7 +89,7 @@ var unexpanded = regexp.MustCompile(`^(?:~|(?:.*?/)??\$[A-Za-z_]|.*?\$\{\w+\})[^
 // checkPaths rejects a path that contains "~" or a shell variable, because the server would create a new, empty directory with
 // that literal name. Expanding the path would not be safe either: a service and its operator have different home directories.
 //
-// A path that exists literally is accepted, because earlier releases have stored data under such names.
+// The path is accepted if a file with the literal name exists, because earlier releases have stored data under such names.
 func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 	mapPaths(f, value, func(path string) string {
 		start := unexpanded.FindString(path)
@@ -97,7 +97,7 @@ func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 			return path
 		}
 
-		// Check only the start of the path. The rest, such as a socket, may not exist yet.
+		// Later elements, such as a socket, may not exist yet, so only the data directory is checked by its whole path.
 		literal := start
 		if f.Name == "data" {
 			literal = path

@@ -59,7 +59,7 @@ func (u SystemdUnit) write(w io.Writer, program string) error {
 // directories and a private /tmp, and can use only IP and Unix sockets.
 //
 // time-sync.target has no effect unless a service that waits for clock synchronisation is enabled (systemd.special(7)). The unit
-// does not pull in such a service. On a machine with a different time client, that service would keep the server from starting.
+// does not pull in such a service, because one that does not match the machine's time client would block the server's start.
 var unitFile = template.Must(template.New("unit").Parse(`# {{.Unit.Name}}.service: {{.Unit.Description}}. Before its first start:
 #   useradd --system --home-dir / --shell /usr/sbin/nologin {{.User}}
 {{range .Setup}}#   {{.}}
