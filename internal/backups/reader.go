@@ -127,8 +127,8 @@ func (r *Reader) describe(err error) error {
 	return cmp.Or(r.failure, fmt.Errorf("%w: use another copy (%v)", ErrDamaged, err))
 }
 
-// UnderlyingReadError returns the read error behind a parser's error, or parseErr if no read failed. The parser's own error would be
-// misleading: a parser that receives no bytes reports that the file is not a backup.
+// UnderlyingReadError returns the read error behind a parser's error, or parseErr if no read failed. The parser's own error would
+// be misleading: a parser that receives no bytes reports that the file is not a backup.
 func (r *Reader) UnderlyingReadError(parseErr error) error {
 	if parseErr != nil && r.failure != nil {
 		return r.failure

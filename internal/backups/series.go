@@ -36,8 +36,8 @@ func OrganisationSeriesName(serverKind string, organisation registry.ID) string 
 	return serverKind + "-" + string(organisation[max(0, len(organisation)-length):])
 }
 
-// RegistrySeriesName returns the series name (the file name prefix) for a registry node's backups. With an empty node, it returns the
-// prefix common to a country's nodes. With an empty country, it returns the prefix common to all registries.
+// RegistrySeriesName returns the series name (the file name prefix) for a registry node's backups. With an empty node, it returns
+// the prefix common to a country's nodes. With an empty country, it returns the prefix common to all registries.
 func RegistrySeriesName[C ~string](country C, node string) string {
 	if country == "" {
 		return "registry-"
@@ -45,8 +45,8 @@ func RegistrySeriesName[C ~string](country C, node string) string {
 	return "registry-" + string(country) + "-" + node
 }
 
-// SeriesHeader is the response header in which a gate or a connector sends its series name. It fills
-// BackupStream.Expected.Series.
+// SeriesHeader is the response header in which a gate or a connector sends its series name. The backup command copies the value
+// to BackupStream.Expected.Series.
 const SeriesHeader = "Dcann-Backup-Series"
 
 const timeLayout = "20060102T150405Z"
@@ -77,11 +77,12 @@ type Backup struct {
 	Index     uint64    // a registry's last Raft index; 0 for other servers, and for a stale backup
 	Condition BackupHealth
 
-	// hasCompanion is true if Condition comes from the suffix of a companion file, and not from this file's name.
+	// hasCompanion is true if Condition comes from a companion: an empty file with this file's name plus a suffix such as
+	// ".damaged". A companion corrects a name that was fixed before the upload (see commitUnderEarlyName).
 	hasCompanion bool
 }
 
-// isBehind reports whether b is dated after the other backup but has a lower Raft index, as after a rollback.
+// isBehind reports whether b is dated after the earlier backup but has a lower Raft index, as happens after a rollback.
 func (b Backup) isBehind(earlier Backup) bool {
 	return 0 < b.Index && b.Index < earlier.Index && b.Time.After(earlier.Time)
 }

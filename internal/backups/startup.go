@@ -39,8 +39,8 @@ func HasNonEmptyBackup(ctx context.Context, env Env, location, seriesName string
 	return slices.ContainsFunc(parseBackups(files), func(b Backup) bool { return b.Condition != Empty })
 }
 
-// ListFileNames returns the file names at location that begin with prefix. It uses a short timeout, as suits a starting server. If
-// location is empty, it returns nil.
+// ListFileNames returns the file names at location that begin with prefix. It uses a short timeout, as suits a starting server.
+// If location is empty, it returns nil.
 func ListFileNames(ctx context.Context, env Env, location, prefix string) (names []string, _ error) {
 	if location == "" {
 		return nil, nil
@@ -53,8 +53,8 @@ func ListFileNames(ctx context.Context, env Env, location, prefix string) (names
 	return names, err
 }
 
-// ListNodeFileNames is like ListFileNames, but lists one node's backups and change files. nodeSeries is the node's series; if it is
-// empty, all files are listed. Change files from before the given time may be omitted, because listing them in a bucket would
+// ListNodeFileNames is like ListFileNames, but lists one node's backups and change files. nodeSeries is the node's series; if it
+// is empty, all files are listed. Change files from before the given time may be omitted, because listing them in a bucket would
 // take too long.
 func ListNodeFileNames(ctx context.Context, env Env, location, nodeSeries string, since time.Time) ([]string, error) {
 	if nodeSeries == "" {
@@ -116,10 +116,10 @@ func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory)
 	return found
 }
 
-// FindUnrecordedBackup looks for evidence that a connector was rolled back. The evidence is a backup that is newer than the
-// connector's last recorded backup. FindUnrecordedBackup searches fileNames and uptime.RollbackEvidenceFile. It ignores backups
-// that are dated in the future, and backups whose date is expected (see uptime.IsExpectedBackupTime). For a connector, a run's
-// Position is the Unix time of the last recorded backup.
+// FindUnrecordedBackup looks for evidence that a connector was rolled back: a backup that is newer than the last one that the
+// connector has recorded. A connector stores the Unix time of that last backup in UptimePeriod.Position. The search covers
+// fileNames and uptime.RollbackEvidenceFile. It ignores backups that are dated in the future, and backups whose date is expected
+// (see uptime.IsExpectedBackupTime).
 func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := uptime.LastPeriod()
 	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(fileNames...), File{Name: uptime.RollbackEvidenceFile()}))) {

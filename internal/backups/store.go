@@ -24,9 +24,8 @@ type store interface {
 
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
-	// create starts a new file. A bucket needs a large file's name before the file is complete, so it uses earlyName. A directory
-	// uses the "kind" argument as the prefix of the temporary name. The "expected" argument is an estimate of the file's size, or
-	// 0.
+	// create starts a new file. A bucket must name a large file before the upload is complete, and uses earlyName for that. A
+	// directory writes to a temporary file whose name begins with kind. expected is the estimated size in bytes, or 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove deletes a file. It returns nil if the file does not exist.
@@ -42,7 +41,7 @@ type store interface {
 type draft interface {
 	io.Writer
 
-	// hasName reports whether the file is already bound to its early name.
+	// hasName reports whether the file's name is already fixed to the earlyName that was passed to store.create.
 	hasName() bool
 
 	// commit makes the file durable under name, or under its early name if hasName is true. After fs.ErrExist, the caller can

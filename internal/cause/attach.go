@@ -32,9 +32,9 @@ func (w *withCause) Error() string      { return w.err.Error() }
 func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return ImplementErrorsAs(w.cause, target) }
 
-// ImplementErrorsAs implements the As method for an error type that stores a cause in a field. Pass that field as storedCause, even
-// if it is nil. ImplementErrorsAs matches only the target types that this package looks for, so errors.As with any other target does
-// not find the cause.
+// ImplementErrorsAs implements the As method for an error type that stores a cause in a field. Pass that field as storedCause,
+// even if it is nil. Only this package's lookups, such as Of, find the stored cause. For errors.As with a target of any other
+// type, ImplementErrorsAs returns false.
 func ImplementErrorsAs(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

@@ -13,8 +13,8 @@ import (
 // if err is nil or has no cause. See package cause for how an error gets a cause.
 func PublicCause(err error) string { return cause.Of(err).Error() }
 
-// PublicCauseOrLogHint is like PublicCause, but refers the reader to the server log if the cause is unknown. Use it only for errors
-// that were logged.
+// PublicCauseOrLogHint is like PublicCause, but refers the reader to the server log if the cause is unknown. Use it only for
+// errors that were logged.
 func PublicCauseOrLogHint(err error) string {
 	return cmp.Or(PublicCause(err), "the server log says why")
 }
@@ -29,8 +29,8 @@ func PublicCauseSuffix(err error) string {
 
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// TextForOperator is like TextWithPrivateDetails, but removes credentials from URLs. It also removes DIDs, which would reveal who was looked
-// up.
+// TextForOperator is like TextWithPrivateDetails, but removes credentials from URLs. It also removes DIDs, which would reveal who
+// was looked up.
 func TextForOperator(err error) string {
 	return identifiers.ReplaceAllString(outbound.RedactURLsInText(TextWithPrivateDetails(err)), "a record")
 }

@@ -22,8 +22,7 @@ const LockFileOpenFlags = os.O_RDWR | os.O_CREATE | noFollow
 // ids holds a file's owner, group and hard link count.
 type ids struct{ uid, gid, links int }
 
-// The function guest returns the owner of dir. It also reports whether this process runs as root while dir belongs to another
-// user.
+// guest reports whether this process runs as root while dir belongs to another user. If so, it also returns the owner of dir.
 func guest(dir string) (ids, bool) {
 	info, err := os.Stat(dir)
 	if err != nil || os.Geteuid() != 0 {
@@ -32,7 +31,8 @@ func guest(dir string) (ids, bool) {
 	return idsOf(info), idsOf(info).uid != 0
 }
 
-// isRoots reports whether a file belongs to root and has only one hard link. A second link could be outside the directory.
+// isRoots reports whether root owns a file or directory. It returns false for a file with several hard links, because another
+// link could be outside the service's directory, and such a file must not be chowned.
 func isRoots(info fs.FileInfo) bool {
 	return idsOf(info).uid == 0 && (info.IsDir() || idsOf(info).links == 1)
 }
@@ -72,8 +72,8 @@ func TryCopyOwnership(file *os.File, sourceFile fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUseDir reports whether this user can see dir or could create it. If permissions hide dir, the result is true only if the
-// user owns an ancestor of dir. In that case, dir may hold the user's files.
+// CanUseDir reports whether this user can see dir or could create it. If the user lacks permission to look at dir, the result is
+// true only if the user owns an ancestor of dir, because dir may then hold the user's files.
 func CanUseDir(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {

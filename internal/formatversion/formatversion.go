@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// Check returns an error if version is higher than maxVersion, which is the newest format version that this release reads. dataName
-// names the data, such as "the bundle".
+// Check returns an error if version is higher than maxVersion, which is the newest format version that this release reads.
+// dataName names the data, such as "the bundle".
 func Check(dataName string, version, maxVersion int) error {
 	if version <= maxVersion {
 		return nil

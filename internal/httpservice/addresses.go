@@ -9,8 +9,8 @@ import (
 // ListenAddress is a setting that says where a server listens.
 type ListenAddress struct{ Setting, Value string }
 
-// CheckListenAddresses returns an error of kind Invalid if a port is invalid or two listen addresses conflict. It skips values that are
-// not host:port, such as unix sockets, and does not resolve host names.
+// CheckListenAddresses returns an error of kind Invalid if a port is invalid or two listen addresses conflict. It skips values
+// that are not host:port, such as unix sockets, and does not resolve host names.
 func CheckListenAddresses(addresses ...ListenAddress) error {
 	byPort := map[int][]ListenAddress{}
 	for _, a := range addresses {

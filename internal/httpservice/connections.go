@@ -107,7 +107,7 @@ func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	return n, away
 }
 
-// The caller of c.add or c.remove must hold c.mu.
+// add records n as an open connection. The caller of add or remove must hold c.mu.
 func (c *LimitedListener) add(n *connection) {
 	c.open[n] = struct{}{}
 	for _, group := range n.from {
@@ -127,8 +127,8 @@ func origins(addr netip.Addr) []netip.Prefix {
 	return []netip.Prefix{from.Address}
 }
 
-// crowdFor returns nil if there is room for n. Otherwise it returns a set of connections, one of which must be evicted. The
-// caller must hold c.mu.
+// crowdFor returns nil if there is room for n. Otherwise it returns the connections that have filled a limit: those from n's
+// address, those from its /48, or all. One of them must be evicted to admit n. The caller must hold c.mu.
 func (c *LimitedListener) crowdFor(n *connection) map[*connection]struct{} {
 	share := c.share
 	for _, group := range n.from {

@@ -32,9 +32,9 @@ func (d *ShutdownDrain) Run(ctx context.Context, shutdownDelay time.Duration, lo
 // HasBegun reports whether Run was called. The server must then report ErrStopping.
 func (d *ShutdownDrain) HasBegun() bool { return d.begun.Load() }
 
-// Handler wraps next. Once the drain has begun, the wrapper closes each HTTP/1 connection after its next response. A TCP load
-// balancer cannot move an open connection. If the connection stayed open, the client might send a request just as the server
-// stops. HTTP/2 solves this problem with GOAWAY.
+// Handler wraps next. Once the drain has begun, the wrapper closes each HTTP/1 connection after its next response, because a TCP
+// load balancer cannot move an open connection to another server. If the connection stayed open, the client might send a request
+// just as this server stops. HTTP/2 solves this problem with GOAWAY.
 //
 // Handler does not use http.Server.SetKeepAlivesEnabled, because that method closes idle connections at once, which can also lose
 // a request.

@@ -16,7 +16,7 @@ import (
 // the server would render that much output even for a client that reads nothing.
 const MaxUnsentBytes = 128 << 10
 
-// Listen opens a listener. Only a TestMain may replace this variable, and it then replaces outbound.Dial too.
+// Listen opens a listener. Only a TestMain may replace this variable, and it must then replace outbound.Dial too.
 var Listen = (*net.ListenConfig).Listen
 
 // ListenTCP opens a listener without limits.

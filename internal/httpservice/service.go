@@ -42,7 +42,8 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool `help:"apply the per-address rate limits to loopback clients too"`
 
-	// Public raises the limits on connections and requests to those of a node. The handler must then bound its own memory.
+	// Public gives the service a node's limits on connections and concurrent HTTP/2 requests, instead of much lower ones. The
+	// handler must then bound its own memory.
 	Public bool
 
 	Grace time.Duration `flag:"shutdown-grace" min:"0s" max:"1h" help:"how long to wait for in-flight requests at shutdown"`
@@ -198,8 +199,8 @@ func Serve(s *http.Server, l net.Listener) error {
 	return nil
 }
 
-// ServeUntilCancelled runs s on l until ctx is done. It then gives running requests the grace period to finish, and closes the remaining
-// connections. It returns once all handlers have returned.
+// ServeUntilCancelled runs s on l until ctx is done. It then gives running requests the grace period to finish, and closes the
+// remaining connections. It returns once all handlers have returned.
 func ServeUntilCancelled(ctx context.Context, s *http.Server, l net.Listener, shutdownGrace time.Duration, log *slog.Logger) error {
 	var running HandlerTracker
 	defer running.Shutdown()

@@ -24,10 +24,10 @@ func ParseCountry(userInput string) (registry.Country, error) {
 	return country, nil
 }
 
-// SuspiciousCountryWarning explains why a country code is probably a mistake. It returns "" for an assigned ISO 3166-1 code, and for a code
-// in the standard's user-assigned range.
+// SuspiciousCountryWarning explains why a country code is probably a mistake. It returns "" for an assigned ISO 3166-1 code, and
+// for a code in the standard's user-assigned range.
 func SuspiciousCountryWarning(c registry.Country) string {
-	// These codes are reserved for territories without an assigned code, or were withdrawn without a single successor.
+	// These codes name no current country: ISO has reserved them, or has withdrawn them without a single successor.
 	const unassigned = "ac an cp cq cs dg ea eu ez fq ic nt pc su ta un yu"
 	region, err := language.ParseRegion(string(c))
 	meant := lower(region.Canonicalize().String())

@@ -60,8 +60,8 @@ func ReadJSONFile(path string, maxBytes int) ([]byte, error) {
 	return text, nil
 }
 
-// CertificatesToPEM converts the content of a certificate or key file to clean PEM. It also accepts DER certificates, which Windows
-// exports.
+// CertificatesToPEM converts the content of a certificate or key file to clean PEM. It also accepts DER certificates, which
+// Windows exports.
 func CertificatesToPEM(content []byte, fileName string) (pemText []byte, err error) {
 	if certificates, err := x509.ParseCertificates(content); err == nil {
 		for _, c := range certificates {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// ParseMonth parses a month in one of several formats, and returns it in the form 2026-01. It rejects a full date, because the user
-// may not have meant the whole month.
+// ParseMonth parses a month in one of several formats, and returns it in the form 2026-01. It rejects a full date, because the
+// user may not have meant the whole month.
 func ParseMonth(userInput string) (string, error) {
 	for _, layout := range []string{"2006-1", "2006/1", "2006.1", "1-2006", "1/2006", "1.2006", "January 2006", "Jan 2006"} {
 		if t, err := time.Parse(layout, spaced(userInput)); err == nil {

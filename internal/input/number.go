@@ -25,8 +25,8 @@ func NormaliseInt(userInput string) string {
 	return padded.ReplaceAllString(text, "$1$2")
 }
 
-// NormaliseDecimalComma converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since it
-// may be a thousands separator.
+// NormaliseDecimalComma converts the decimal comma in a sum of money to a point. A comma before three digits is left alone, since
+// it may be a thousands separator.
 func NormaliseDecimalComma(userInput string) string {
 	return cents.ReplaceAllString(TrimSpaceAndQuotes(userInput), "$1.$2")
 }

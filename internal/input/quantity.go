@@ -33,8 +33,8 @@ var timeUnits = map[string]time.Duration{
 
 var errDuration = errors.New("expected a duration such as 90s or 1h30m, or in days such as 3d")
 
-// ParseDuration is like time.ParseDuration, but also accepts days (24 hours), weeks, spelled-out units and capitals, as in 3d, 1d12h
-// or "5 min". It rejects months and years, whose length varies, and a number without a unit. The error does not include the
+// ParseDuration is like time.ParseDuration, but also accepts days (24 hours), weeks, spelled-out units and capitals, as in 3d,
+// 1d12h or "5 min". It rejects months and years, whose length varies, and a number without a unit. The error does not include the
 // input.
 func ParseDuration(userInput string) (time.Duration, error) {
 	rest := spaced(userInput)

@@ -31,8 +31,8 @@ func (v Vocabulary) Terms() []dpv.Term {
 // TermName returns a term's short name, which is the part of its IRI after the "#".
 func TermName(iri string) string { return iri[strings.LastIndex(iri, "#")+1:] }
 
-// ParseTerm returns the name of the term whose name or label matches userInput, ignoring case and a "pd:" or "dpv:" prefix. A full
-// IRI is returned unchanged. The error suggests the closest terms, and does not include the input.
+// ParseTerm returns the name of the term whose name or label matches userInput, ignoring case and a "pd:" or "dpv:" prefix. A
+// full IRI is returned unchanged. The error suggests the closest terms, and does not include the input.
 func (v Vocabulary) ParseTerm(userInput string) (string, error) {
 	word := TrimSpaceAndQuotes(userInput)
 	if prefix, rest, ok := strings.Cut(word, ":"); ok && (lower(prefix) == "pd" || lower(prefix) == "dpv") {
@@ -56,8 +56,8 @@ func (v Vocabulary) ParseTerm(userInput string) (string, error) {
 	return "", fmt.Errorf("there is no such %s (dcann vocabulary WORD searches them)%s", v, FormatSuggestions(v.nearest(word, all)))
 }
 
-// nearest returns the term names to suggest for word. Classes that have a shape (see package shape) come first, since only they
-// give access to records.
+// nearest returns the term names to suggest for word. Classes that have a record schema (see package shape) come first, since
+// only those classes give access to a vault's records.
 func (v Vocabulary) nearest(word string, all []string) []string {
 	if v != Classes {
 		return ClosestMatches(word, all)

@@ -52,8 +52,8 @@ func ReadWithoutDecrypting(path string) (KeyFile, error) {
 	return k, nil
 }
 
-// ReadAndDecryptKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only once. ReadAndDecryptKey
-// is not safe for concurrent use.
+// ReadAndDecryptKey reads a key file like ReadWithoutDecrypting, and decrypts it if needed. A Keyring decrypts each file only
+// once. ReadAndDecryptKey is not safe for concurrent use.
 func (ring *Keyring) ReadAndDecryptKey(path string) (KeyFile, error) {
 	k, err := ReadWithoutDecrypting(path)
 	if err != nil {

@@ -79,8 +79,8 @@ func (ring *Keyring) KeyPath(nameOrPath string) (file string, inWallet bool) {
 	return file, true
 }
 
-// ResolvePublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method accepts.
-// The result "private" is nil unless the file holds the private key.
+// ResolvePublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method
+// accepts. The result "private" is nil unless the file holds the private key.
 func (ring *Keyring) ResolvePublicKey(keyOrFile string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(keyOrFile); err == nil {
 		return key.Multikey(), nil, nil

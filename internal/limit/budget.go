@@ -58,7 +58,7 @@ func (b *ResourceBudget) takeOf(total int64, from ClientSource, n int64) error {
 		b.add(from, n)
 		return nil
 	}
-	// The client held nothing before this request, so it is not over its quota.
+	// The client's address held nothing before this request, so report a lack of capacity and not an exceeded quota.
 	if address == n {
 		return b.refuse(n, registry.Unavailable)
 	}

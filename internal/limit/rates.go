@@ -65,8 +65,8 @@ func (r *RateLimiter) ClientsAtLimit(now time.Time) (clients []netip.Prefix) {
 	return clients
 }
 
-// TokenBuckets is a set of token buckets, one per key, such as an address or a DID. Each bucket gains rate tokens per second, up to
-// burst. Unlike with x/time/rate, memory use is bounded and tokens can be refunded.
+// TokenBuckets is a set of token buckets, one per key, such as an address or a DID. Each bucket gains rate tokens per second, up
+// to burst. Unlike with x/time/rate, memory use is bounded and tokens can be refunded.
 type TokenBuckets[K comparable] struct {
 	rate, burst float64
 	seed        maphash.Seed

@@ -11,8 +11,8 @@ import (
 // An outage is forgotten when there has been no failure for the length of the retry window plus forgetAfter.
 const forgetAfter = time.Minute
 
-// UnknownWait is a special value for the retryAfter argument of OutageTracker.RecordFailure. It means that a resolver may keep returning
-// a cached failure, and has not said for how long.
+// UnknownWait is a special value for the retryAfter argument of OutageTracker.RecordFailure. It means that a resolver may keep
+// returning a cached failure, and has not said for how long.
 const UnknownWait time.Duration = -1
 
 // OutageTracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
@@ -73,8 +73,9 @@ func (w *OutageTracker) AbandonedServers() (servers []string) {
 
 // allows reports whether an outage's retry window has time for another attempt.
 //
-// The last attempt may come after the window has ended. A resolver caches a failure for up to a quarter of the outage's duration,
-// in whole seconds. If the server recovers near the end of the window, only a late attempt sees the recovery.
+// The last attempt may come after the window has ended, because a resolver caches a failure for up to a quarter of the outage's
+// duration, in whole seconds. If the server recovers near the end of the window, attempts within the window may all get the
+// cached failure.
 func (w *OutageTracker) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second

@@ -203,8 +203,8 @@ func quickAccept(header []string) (representation, bool) {
 // offer. If no offer is acceptable, negotiate returns the first offer and false.
 //
 // In drafts of DID Resolution, a result had the type application/ld+json with the profile https://w3id.org/did-resolution. Some
-// clients (the Universal Resolver's front end, Veramo) still request that type, but accept any JSON. They get the result with its
-// current media type.
+// clients (the Universal Resolver's front end, Veramo) still request that type, but can parse a response with any JSON type. They
+// get the resolution result with its current media type.
 func negotiate(header []string, offers ...representation) (best representation, ok bool) {
 	types := make([]string, len(offers), len(offers)+1)
 	for i, as := range offers {

@@ -16,8 +16,8 @@ import (
 // This file builds the headers that tell a client how fresh a response is. A node answers from its own replica. A resolver
 // answers from proofs that it has fetched and cached. Both may therefore be behind the leader.
 
-// FreshnessHeaders holds the freshness headers of a response. The values are preformatted and shared between requests, so that a cached
-// read allocates nothing.
+// FreshnessHeaders holds the freshness headers of a response. The values are preformatted and shared between requests, so that a
+// cached read allocates nothing.
 type FreshnessHeaders struct {
 	Index      []string // Dcann-Index: the Raft index that this node has applied
 	Staleness  []string // Dcann-Staleness: how many seconds the data may be behind
@@ -85,8 +85,8 @@ var stalenessValues = func() (values [64][]string) {
 
 var valueUnknown = []string{wire.StalenessUnknown}
 
-// StalenessHeaderValue returns the Dcann-Staleness header value, which is the age in seconds, rounded up. If the age is not known, it
-// returns wire.StalenessUnknown.
+// StalenessHeaderValue returns the Dcann-Staleness header value, which is the age in seconds, rounded up. If the age is not
+// known, it returns wire.StalenessUnknown.
 func StalenessHeaderValue(age time.Duration, isAgeKnown bool) []string {
 	if !isAgeKnown {
 		return valueUnknown

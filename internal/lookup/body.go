@@ -57,8 +57,8 @@ type timedBody struct {
 	silenceLeft time.Duration // remaining allowance, at most maxSilence
 	timeout     time.Duration // for the whole body
 	timeLeft    time.Duration // remaining part of timeout
-	// The memory reservation is optional. Each byte that is read reserves two bytes: one for the buffer, and one for the parsed
-	// form.
+	// memory may be nil. For each byte that is read, the reservation grows by two bytes: one for the buffer, and one for the
+	// parsed form.
 	memory *limit.Reservation
 }
 
@@ -103,9 +103,9 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// ReadBody reads a whole body of up to maxBytes. It rejects a longer body without reading the rest, because 413 takes precedence
-// over errors in the content. The memory argument is a reservation that grows as bytes arrive. Every request reserves
-// RequestBytes anyway, so pass nil if the body fits in that amount.
+// ReadBody reads a whole body of up to maxBytes. It rejects a longer body without reading all of it, because 413 takes precedence
+// over errors in the content. The memory argument is a reservation that grows as bytes arrive. Pass nil if the body fits in
+// RequestBytes, which every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, unless the memory budget is exhausted.
 func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {

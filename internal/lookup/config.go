@@ -111,7 +111,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// ApplyDefault sets *setting to defaultValue if it is 0, and to 0 if it is negative. In the result, 0 means no limit, or no cache.
+// ApplyDefault replaces a *setting of 0 with defaultValue, and a negative one with 0. Afterwards, 0 means no limit, or no cache.
 func ApplyDefault[T int | int64 | time.Duration](setting *T, defaultValue T) {
 	if *setting == 0 {
 		*setting = defaultValue

@@ -210,9 +210,9 @@ func (s *Resources) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error. It always logs a 500. It logs a 502 or 503 only if LogUnanswered is set. Without that option,
-// package requestlog logs the request, but omits the error's text. With or without the option, lines for 502 and 503 are
-// rate-limited. A failed readiness probe is logged at most once a minute.
+// logFailure logs a server error. It always logs a 500, but logs a 502 or 503 only if LogUnanswered is set. If that option is not
+// set, package requestlog logs the request instead, without the error's text. Either way, lines for 502 and 503 are rate-limited.
+// A failed readiness probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {
@@ -251,8 +251,8 @@ func failureAttrs(requestID string, err error) []any {
 	return args
 }
 
-// ProblemForBatchLine returns the problem document for one failed line of a batch. An internal error is logged with the request ID,
-// which the problem document also carries. The server log must never contain a record's DID.
+// ProblemForBatchLine returns the problem document for one failed line of a batch. An internal error is logged with the request
+// ID, which the problem document also carries. The server log must never contain a record's DID.
 func (s *Resources) ProblemForBatchLine(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {

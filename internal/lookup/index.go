@@ -65,9 +65,9 @@ func (p HomePage) ExampleID() string {
 	return "did:dcann:" + string(p.Countries[0]) + ":bciq" + strings.Repeat("a", 52)
 }
 
-// RegisterHomePage registers the home page at "/". The templateFuncs argument holds the explorer's template functions, so that all
-// pages format countries, numbers and times alike. The pageContent callback returns the content that differs between nodes and
-// resolvers.
+// RegisterHomePage registers the home page at "/". The templateFuncs argument holds the explorer's template functions, so that
+// all pages format countries, numbers and times alike. The pageContent callback returns the content that differs between nodes
+// and resolvers.
 func (s *Server) RegisterHomePage(templateFuncs template.FuncMap, pageContent func(context.Context) HomePage) {
 	indexTemplate := parseIndex(templateFuncs)
 	s.AddRoute([]string{http.MethodGet, http.MethodHead}, "/", func(c *echo.Context) error {

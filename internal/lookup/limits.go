@@ -19,8 +19,8 @@ type Limits struct {
 	// The quotas in this list replace Creations for the addresses that they cover. The first match wins.
 	networks []networkQuota
 
-	// Budgets limit what the requests in flight hold at a time: bytes of memory, event streams, batches of operations,
-	// batches of identifiers, and expensive responses (pages).
+	// These budgets limit what the requests in flight may use at a time. In order: bytes of memory, event streams, batches of
+	// operations, batches of identifiers, and expensive responses (pages).
 	Memory, Streams, Batches, Resolves, Pages *limit.ResourceBudget
 }
 

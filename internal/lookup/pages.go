@@ -106,7 +106,7 @@ func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entriesRendered in
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// PauseIfOverloaded is used instead of FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a
+// PauseIfOverloaded replaces FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a
 // disconnect, and reserves memory.
 func (p *ThrottledPage) PauseIfOverloaded(ctx context.Context) error {
 	return p.FinishRenderStep(ctx, 0)

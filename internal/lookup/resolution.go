@@ -93,8 +93,8 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 	if req.plainJSON {
 		labelAsJSON(ResponseOf(c))
 	}
-	// Do not log a request with min_index as slow. describeRequest handles a min_index in the query, but does not see one in the
-	// body.
+	// A request with min_index may wait for that index, so do not log it as slow. describeRequest handles a min_index in the
+	// query, but does not see one in the body.
 	if req.fresh.MinIndex.Number() > 0 {
 		requestlog.SuppressSlowRequestLog(ResponseOf(c).ResponseWriter)
 	}

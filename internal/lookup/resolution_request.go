@@ -242,7 +242,7 @@ func (r *resolution) parseOptions(o url.Values) *resolutionError {
 			return refused(wire.InvalidOptions, name+" is "+quoted(v)+": expected true or false")
 		}
 	}
-	// All ids in the registry's documents are absolute, so expandRelativeUrls changes nothing.
+	// The option expandRelativeUrls is accepted but ignored, because all ids in the registry's documents are already absolute.
 	r.noCache = o.Get("noCache") == "true"
 	var err error
 	if r.hint, err = parseHint(o); err != nil {

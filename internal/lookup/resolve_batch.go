@@ -252,7 +252,8 @@ func (b *Batch) RenderInChunks() error {
 	return err
 }
 
-// writeInOrder writes the chunks. Each written chunk earns two credits, so the read-ahead grows as in TCP's slow start.
+// writeInOrder writes the chunks. After each chunk it sends two credits, each of which lets one more chunk start rendering. The
+// read-ahead therefore grows as in TCP's slow start.
 func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits chan<- struct{}) error {
 	w := b.Out
 	for part := range order {

@@ -142,7 +142,7 @@ func (s *Server) preflight(path string) echo.HandlerFunc {
 		h.Set("Access-Control-Allow-Headers",
 			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID+", "+wire.HeaderKnownSize)
 		h.Set("Access-Control-Max-Age", "86400")
-		// Browsers still cache the preflight, because they go by Access-Control-Max-Age.
+		// Browsers cache the preflight despite no-store, because they follow Access-Control-Max-Age.
 		h["Cache-Control"] = ValueNoStore
 		return c.NoContent(http.StatusNoContent)
 	}

@@ -52,7 +52,8 @@ type Query struct {
 	// one. A resolver then rejects a record whose proof is too old.
 	HidesStaleness bool
 
-	// NoMetadata is set if the response body has no metadata, and so cannot say that a provider's endpoint is stale.
+	// NoMetadata is set if the response body has no metadata, and so cannot mark a provider's endpoint as stale. With
+	// HidesStaleness, a resolver then also withholds the endpoints whose proofs are too old.
 	NoMetadata bool
 
 	// KeysOnly is set if the response contains no strands, and so must not depend on the records of the strands' providers.

@@ -117,8 +117,8 @@ func (s *Stream) send(part []byte, step func(compressor) error, timeLeft time.Du
 	return time.Since(began), err
 }
 
-// RunWithoutDeadline calls the given function with the write deadline cleared. Nothing is written during the call, but HTTP/2 would
-// still reset the stream if the deadline expired.
+// RunWithoutDeadline calls the given function with the write deadline cleared. Nothing is written during the call, but HTTP/2
+// would still reset the stream if the deadline expired.
 func (s *Stream) RunWithoutDeadline(work func()) {
 	_ = s.control.SetWriteDeadline(time.Time{})
 	defer s.renewDeadline()

@@ -19,8 +19,8 @@ const (
 	// avoidFor is how long new connections prefer a host's other addresses after one address fails.
 	avoidFor = time.Minute
 
-	// If the same address fails again, the connection pool is replaced only once it is at least reconnectAfter old. Without this
-	// delay, an overloaded server would get a new TLS handshake for each 503.
+	// reconnectAfter is the minimum age at which a pool is replaced when an address that has already failed fails again. Without
+	// this delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
 	// Untrusted parties choose some of the hosts, so the failure history is bounded.
@@ -33,9 +33,9 @@ const (
 // NewDialContextFunc or DialAny.
 //
 // A host gets a new connection pool after a 502, 503 or 504, after a request without a response, and after a call to
-// MarkResponseFromWrongServer. A host that is an IP address has no other machine to try. Such a host gets a new pool only after a
-// request without a response, because a NAT may have dropped the connection. Only later requests use the new pool. Requests in
-// progress are not disturbed, and none is retried.
+// MarkResponseFromWrongServer. If the host is an IP address, there is no other machine to try. Its pool is then replaced only
+// after a request without a response, because a NAT may have dropped the connection. Only later requests use the new pool.
+// Requests in progress are not disturbed, and none is retried.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func WrapWithFailover(t *http.Transport) http.RoundTripper {
@@ -125,8 +125,8 @@ func IsSuccessfulAPIResponse(response *http.Response) bool {
 	return response.StatusCode < http.StatusMultipleChoices && !isPage
 }
 
-// MarkResponseFromWrongServer records that a response came from the wrong server, for example from a host's former IP address. With
-// a failover transport, later requests resolve the host name again, and prefer the host's other addresses.
+// MarkResponseFromWrongServer records that a response came from the wrong server, for example from a host's former IP address.
+// With a failover transport, later requests resolve the host name again, and prefer the host's other addresses.
 func MarkResponseFromWrongServer(response *http.Response) {
 	if r := response.Request; r != nil && !isOneMachine(r.URL.Hostname()) {
 		tripOf(r.Context()).replacePool()

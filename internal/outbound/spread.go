@@ -19,7 +19,7 @@ import (
 // A lane is one connection to a host. Each lane has its own http.Transport, which closes the connection when it is idle.
 
 const (
-	// maxLanes limits the lanes for each host in a pool. The manual tells operators to allow 256 connections per client.
+	// maxLanes limits the lanes for each host in a pool. It is well below the 256 connections that a server allows per client.
 	maxLanes = 32
 
 	// A request opens a new lane only if every open lane's load is at least laneLoad, and the total load is at least spreadLoad.
@@ -28,15 +28,15 @@ const (
 	laneLoad   = 2
 	spreadLoad = 8
 
-	// smallLanes is the number of lanes that are reserved for small requests. These lanes follow the first lane. The reservation
-	// lets small requests keep their connections, so they need no new handshake on a link that bulk requests have saturated.
+	// smallLanes is the number of lanes, after lane 0, that are reserved for small requests. Small requests thus keep their own
+	// connections, and need no new handshake on a link that bulk requests have saturated.
 	smallLanes = 3
 
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.
 	laneLife = 45 * time.Second
 
-	// A host that responds in less than this time is limited to one lane until laneLife has passed. The same limit applies to an
-	// HTTP/1.1 host, which has a connection for each request anyway.
+	// nearby is the response time below which a host is limited to one lane, for the duration of laneLife. An HTTP/1.1 host is
+	// limited in the same way, because it has a connection for each request anyway.
 	nearby = 10 * time.Millisecond
 
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
@@ -47,8 +47,8 @@ const (
 type LargeResponseHint struct {
 	Weight int // the response's size, as a multiple of an ordinary response
 
-	// Spread gives the request its own connection. If Spread is false, the request uses the host's first connection, because on a
-	// good link a single busy connection reaches full speed soonest.
+	// Spread lets the request use any lane that is not reserved for small requests. If Spread is false, the request uses the
+	// host's first connection, because on a good link a single busy connection reaches full speed soonest.
 	Spread bool
 }
 

@@ -62,8 +62,8 @@ func NewDraft(target string) (*PendingFile, error) {
 	return DraftFromFile(file, target), nil
 }
 
-// DraftFromFile wraps an open file as a PendingFile. The file must be in the target's directory. DraftFromFile is for callers that lock
-// or resume the temporary file themselves.
+// DraftFromFile wraps an open file as a PendingFile. The file must be in the target's directory. DraftFromFile is for callers
+// that lock or resume the temporary file themselves.
 func DraftFromFile(file *os.File, target string) *PendingFile {
 	return &PendingFile{file: file, target: target}
 }

@@ -57,7 +57,8 @@ func (d *DiskMonitor) awaitRecovery(outage chan struct{}) {
 	}
 }
 
-// CheckWritable creates, syncs and removes a file. The file is new each time, because a sync that has failed must never be repeated.
+// CheckWritable creates, syncs and removes a file. It uses a new file each time, because repeating a failed sync on the same file
+// could report a false success (see retryFile.Sync).
 func (d *DiskMonitor) CheckWritable() error {
 	path := d.fs.PathJoin(d.dir, probeFile)
 	file, err := d.fs.Create(path, vfs.WriteCategoryUnspecified)

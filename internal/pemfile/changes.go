@@ -59,9 +59,9 @@ func stampOf(path string) (stamp, error) {
 	return now, nil
 }
 
-// LoadKeyPair reads a certificate and its key from PEM files. It rejects a world-accessible key file. Its error names the file, and
-// begins with "cert" or "key" so that the caller can prepend a setting's prefix. The error wraps ErrKeyMismatch if the key does
-// not match the certificate.
+// LoadKeyPair reads a certificate and its key from PEM files. It rejects a world-accessible key file. Its error names the file,
+// and begins with "cert" or "key" so that the caller can prepend a setting's prefix. The error wraps ErrKeyMismatch if the key
+// does not match the certificate.
 func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	certPEM, err := Read(certFile)
 	if err != nil {
@@ -85,6 +85,6 @@ func LoadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	return pair, nil
 }
 
-// ErrKeyMismatch means that the key does not match the certificate. This happens briefly during a renewal, when only one of the two
-// files has been replaced.
+// ErrKeyMismatch means that the key does not match the certificate. This happens briefly during a renewal, when only one of the
+// two files has been replaced.
 var ErrKeyMismatch = errors.New("the certificate and key do not match: check that both were renewed")

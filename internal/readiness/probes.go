@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ProbeHandler serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's health
-// checks use OPTIONS.
+// ProbeHandler serves /livez, /readyz and /metrics, and passes other requests to Next. It accepts any method, because HAProxy's
+// health checks use OPTIONS.
 type ProbeHandler struct {
 	Checks     func() CheckList
 	Audience   Audience

@@ -73,8 +73,8 @@ func SuppressSlowRequestLog(w http.ResponseWriter) {
 	}
 }
 
-// SkipLogging excludes the request from logging. Use it if the request is expected to fail, or the caller logs every request with its
-// duration.
+// SkipLogging excludes the request from logging. Use it if the request is expected to fail, or the caller logs every request with
+// its duration.
 func SkipLogging(w http.ResponseWriter) {
 	if res := find(w); res != nil {
 		res.skipped = true

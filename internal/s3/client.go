@@ -83,8 +83,8 @@ func isPlainURL(u *url.URL) bool {
 	return u.Host != "" && !hasCredentials && !hasExtras
 }
 
-// NewClient finds the credentials, and returns a client. It sends no request to the S3 server. If a cloud role's credentials agent
-// is temporarily unavailable, NewClient succeeds, and the client's requests fail until the agent is back.
+// NewClient finds the credentials, and returns a client. It sends no request to the S3 server. If a cloud role's credentials
+// agent is temporarily unavailable, NewClient succeeds, and the client's requests fail until the agent is back.
 func NewClient(o Options) (*Client, error) {
 	given := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 	endpoint, err := ParseEndpoint(cmp.Or(given, "https://s3.amazonaws.com"))

@@ -88,10 +88,9 @@ func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credent
 	return r.keys, nil
 }
 
-// renewIfDue starts a fetch if the keys are due for renewal. The result "fetch" is closed when the running fetch ends, and is nil
-// if the caller need not wait. If the current keys are still valid, the result "timeout" limits the wait. If the previous fetch
-// failed, a caller that has valid keys does not wait at all. A fetch continues for at most agentTimeout after its callers have
-// returned.
+// renewIfDue starts a fetch if the keys are due for renewal. The caller should wait until fetch is closed or timeout fires. fetch
+// is nil if no fetch is running, or if the previous fetch failed and the current keys are still valid. timeout is nil unless the
+// current keys will outlast the wait. A fetch continues for at most agentTimeout after its callers have returned.
 func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

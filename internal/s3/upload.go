@@ -16,8 +16,8 @@ const (
 	MaxObject = 5 << 40 // bytes
 )
 
-// UploadPart is the body of one upload request. It is sent with a length and a checksum instead of a streaming signature, so every S3
-// server accepts it.
+// UploadPart is the body of one upload request. It is sent with a length and a checksum instead of a streaming signature, so
+// every S3 server accepts it.
 type UploadPart struct {
 	*io.SectionReader
 	MD5 string // in base64

@@ -16,8 +16,8 @@ type FirstStartMarker struct {
 	paths durable.MarkerFile
 }
 
-// NewFirstStartMarker returns a server's marker file, located beside the server's key or in systemd's state directory. The file name
-// contains a hash of the server's identity (its organisation or public key), so that one server's marker file never blocks
+// NewFirstStartMarker returns a server's marker file, located beside the server's key or in systemd's state directory. The file
+// name contains a hash of the server's identity (its organisation or public key), so that one server's marker file never blocks
 // another server.
 func NewFirstStartMarker(serverKind, orgIDOrPublicKey, keyFile string, env map[string]string) FirstStartMarker {
 	name := fmt.Sprintf("started-%s-%.4x", serverKind, sha256.Sum256([]byte(orgIDOrPublicKey)))

@@ -156,7 +156,7 @@ func (h *HTTP) Close() (err error) {
 	return errors.Join(err, h.Listener.Close())
 }
 
-// Ready, Broken, Reload, Alive and Addresses implement Server.
+// Ready, Broken, Reload, CheckLiveness and Addresses implement Server.
 func (h *HTTP) Ready() <-chan struct{}  { return h.ready }
 func (h *HTTP) Broken() <-chan struct{} { return h.broken }
 func (h *HTTP) Reload()                 { h.Listener.TriggerCertificateReload() }

@@ -59,8 +59,8 @@ type Process struct {
 	Exit    func()          // terminates the process
 }
 
-// A grace period is added to the configured shutdown time. If the shutdown takes even longer, the process is terminated. The
-// period is brokenGrace if the server is broken and NotifyRequired is set, and stopGrace in all other cases.
+// These margins are added to the configured shutdown time. If the shutdown takes even longer, the process is terminated. The
+// margin is brokenGrace if the server is broken and NotifyRequired is set, and stopGrace in all other cases.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
@@ -99,7 +99,8 @@ func Run(ctx context.Context, p *Process, openServer func(context.Context) (Serv
 	case err != nil:
 		return err
 	}
-	// By default, a broken server gets the full time to stop, because an auditor that stops on a finding must flush its state.
+	// Unless NotifyRequired is set, a broken server gets the full time to stop. An auditor needs that time to flush its state
+	// when it stops because it has found a fault.
 	brokenLimit := limit
 	if p.NotifyRequired {
 		brokenLimit = p.Grace + brokenGrace
@@ -141,7 +142,7 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 			s.Reload()
 		case <-ready:
 			ready = nil
-			// Add threads only now, because they would have slowed down loading the state.
+			// Raise GOMAXPROCS only once the server is ready, because more threads would slow down loading the state.
 			p.overlapDiskWaits()
 			addresses := s.Addresses()
 			if err := addresses.Write(p.ReadyFile); err != nil {

@@ -82,8 +82,8 @@ func (r *Reader) MatchMagic(magicLine string) bool {
 	return string(line) == magicLine
 }
 
-// ReadFrame reads the next frame. The checksum is in the last frame, so earlier frames are unverified until that frame is read. Every
-// error wraps ErrDamaged.
+// ReadFrame reads the next frame. The checksum is in the last frame, so earlier frames are unverified until that frame is read.
+// Every error wraps ErrDamaged.
 func (r *Reader) ReadFrame() (err error) {
 	if r.Kind, err = r.in.ReadByte(); err != nil {
 		return errors.Join(ErrDamaged, err)

@@ -1,5 +1,5 @@
 // Package lastbackup records the time of a server's last successful backup, for its metrics. It also tells the backup command
-// which store a backup came from (timeline.go).
+// which timeline a backup belongs to (timeline.go).
 //
 // A server cannot know whether the bytes that it sent have reached a disk. It therefore records a backup only when the backup
 // command reports that the backup is verified and stored.
