@@ -21,7 +21,8 @@ var commandMention = regexp.MustCompile(`(?:^|[^\w./-])dcann((?:[ \n][a-z][a-z-]
 var ordinaryWords = strings.Fields(`and archive as changes cosigns does expects is knows makes may must needs or registry runs
 	serves signs started tells test tests that writes wrote`)
 
-// TestMessagesMentionOnlyExistingCommands checks that every command mentioned in an error, hint, help text or other string exists.
+// TestMessagesMentionOnlyExistingCommands checks that every command mentioned in an error, hint, help text or other string
+// exists.
 func TestMessagesMentionOnlyExistingCommands(t *testing.T) {
 	t.Parallel()
 	root := documentedCommands()[0]
@@ -71,7 +72,7 @@ func productStrings(t *testing.T) map[token.Position]string {
 			return err
 		}
 		for node := range ast.Preorder(file) {
-			// A concatenation has the same position as its first operand, and is visited first. Keep the concatenation.
+			// A concatenation is visited before its first operand, which has the same position and must not overwrite it.
 			text, position := joinedLiterals(node), files.Position(node.Pos())
 			if strings.Contains(text, "dcann") && texts[position] == "" {
 				texts[position] = text

@@ -54,7 +54,7 @@ var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|
 	`(WriteFile|WriteVia|Replace|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|Remove|RemoveAll|Truncate|CopyFS|Save|` +
 	`NewDraft|DraftFromFile)$|^bolt\.Open$`)
 
-// directWrites finds the functions that write, replace or delete a file, and returns those that the given source code uses.
+// directWrites returns each function that the given source code uses to write, replace or delete a file.
 func directWrites(t *testing.T, source string) (found []string) {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "", source, parser.SkipObjectResolution)
@@ -151,7 +151,7 @@ func TestOutputNeverOverwritesKeyOrRecoverySheet(t *testing.T) {
 	checked := 0
 	for _, c := range documentedCommands()[1:] {
 		for flag, kind := range targetsOf(c) {
-			// Commands check these kinds of path only after they have sent a request.
+			// Skip these kinds of path, because a command checks them only after it has sent a request.
 			if kind == program.DownloadFile || kind == program.ResumableFile || kind == program.BackupFile {
 				continue
 			}

@@ -42,7 +42,7 @@ func oneFault() schedule {
 	}
 }
 
-// everyFault injects every fault at every request. Half of the faults are lasting, to simulate an outage.
+// everyFault injects every fault at every request. To simulate an outage, half of the faults also hit all later requests.
 func everyFault(requests []string) (rules []faultproxy.Rule) {
 	for skip := range requests {
 		for i, fault := range faultproxy.Faults {
@@ -52,8 +52,8 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 	return rules
 }
 
-// everyRequest injects six of the nine faults at every request. The other three faults take turns from request to request. With
-// the flag -all-faults, all nine faults are injected at every request.
+// everyRequest injects six of the nine faults at every request, plus one of the other three in rotation. With the flag
+// -all-faults, all nine faults are injected at every request.
 func everyRequest(requests []string) []faultproxy.Rule {
 	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestGrantsWorkWithRealServerProcesses runs three voters and a gate as separate processes, in real time. A busy machine can cause
-// an election at any moment, so failed commands are retried.
+// TestGrantsWorkWithRealServerProcesses runs three voters and a gate as separate processes, in real time. A busy machine can
+// cause an election at any moment, so failed commands are retried.
 func TestGrantsWorkWithRealServerProcesses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

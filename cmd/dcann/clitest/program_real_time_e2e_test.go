@@ -24,8 +24,8 @@ import (
 
 // These tests run in real time, because they would hang in a synctest bubble.
 
-// In TestBulkCommandsAcceptTheSameCSVFile, a provider accepts the strands in a CSV file, and a company resolves and watches the same
-// file.
+// In TestBulkCommandsAcceptTheSameCSVFile, a provider accepts the strands in a CSV file, and a company resolves and watches the
+// same file.
 func TestBulkCommandsAcceptTheSameCSVFile(t *testing.T) {
 	t.Parallel()
 	d := &deployment{t: t}
@@ -144,7 +144,7 @@ func TestProviderCanManageGateFromCommandLine(t *testing.T) {
 		t.Errorf("the list is\n%s\nexpected Alice's place, with 1 file of 5 bytes", list)
 	}
 
-	// The shop cannot read while Alice is blocked. The empty reason means that the read succeeds.
+	// The shop cannot read while Alice is blocked. Passing "" to expectShopRead means that the read must succeed.
 	f.expectGate(program.ExitOK, "blocked", "block", alice)
 	f.expectGate(program.ExitOK, `"blocked": true`, "place", "list", "-o", "json")
 	c.expectShopRead(name, grant.StrandGone)

@@ -124,8 +124,8 @@ func checkBackupsAreEncrypted(t *testing.T, name string) {
 		t.Errorf("after the refusals, the directory has %q, want %q", files(), earlier)
 	}
 
-	// This server has made backups before, but its next backups will fail. "config check" must report the problem, so that the
-	// operator is warned before an upgrade.
+	// This server has made backups before, but its next ones will fail because backup-recipients is not set. "config check" must
+	// report the problem, so that the operator is warned before an upgrade.
 	c.resultOf("config check %s", s.config).expect(program.ExitUsage, "backup-recipients is not set", "age-keygen", "none")
 
 	// With "--to -", the command fails but still writes the backup. If it wrote nothing, the pipeline's last command would

@@ -36,7 +36,7 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 
 		restore := func(text string, args ...string) {
 			t.Helper()
-			f.check(os.Remove(f.dataFile("gate.db"))) // as the warning about paused grants advises
+			f.check(os.Remove(f.dataFile("gate.db"))) // the warning about paused grants says to do this before restoring again
 			f.expectGate(program.ExitOK, text, append([]string{"restore", "-o", "json"}, args...)...)
 		}
 		f.check(os.RemoveAll(f.dataFile("files")))

@@ -79,7 +79,7 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	lookups := resolver.New(f.follower(), resolver.Options{Refresh: -1})
 	defer lookups.Close()
 
-	// A strand resolves to one endpoint while the provider's acceptance holds, and to none otherwise.
+	// A strand resolves to one endpoint while the provider's acceptance is valid, and to none otherwise.
 	awaitEndpoints := func(id string, want int) {
 		t.Helper()
 		testkit.RetryUntilOK(t, func() error {

@@ -136,7 +136,7 @@ func TestBulkAcceptSkipsUnchangedRows(t *testing.T) {
 		v.expectResult(program.ExitOK, first, v.strand("accept", "--any-path", list)...)
 		v.expectAcceptances(3)
 
-		// The second withdrawal comes right after a checkpoint, so it is not yet published when the list is accepted again.
+		// The second withdrawal comes right after a checkpoint, so it is still unpublished when "strand accept" runs again.
 		withdraw := v.strand("withdraw", "--id=shop")
 		v.mustRun(append(withdraw, byName.ID)...)
 		v.mustRun(append(withdraw, byDigest.ID)...)

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// SideEffectAnnotation is the annotation key under which each command declares its most serious possible effect. The value appears in
-// the manual's command reference.
+// SideEffectAnnotation is the annotation key under which each command declares its most serious possible effect. The value
+// appears in the manual's command reference.
 const SideEffectAnnotation = "effect"
 
 // The values of SideEffectAnnotation.

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// HashCommandLine returns a hash of the running command, its arguments and its local flags. For a key file, the public key is hashed
-// instead of the path, so the hash changes if the file holds another key. Outboxes store the hash, so it must not change between
-// releases.
+// HashCommandLine returns a hash of the running command, its arguments and its local flags. For a key file, the public key is
+// hashed instead of the path, so the hash changes if the file holds another key. Outboxes store the hash, so it must not change
+// between releases.
 func HashCommandLine(s *program.Session) string {
 	c := s.Command
 	h := sha256.New()

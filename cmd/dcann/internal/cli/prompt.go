@@ -43,9 +43,9 @@ func (p *Prompt) RequireConfirmation(ctx context.Context, summaryLines []string,
 	return err
 }
 
-// ConfirmDestructiveAction asks the user to accept a loss that the caller has already described. It returns walletdir.ErrPromptDeclined if the
-// user answers no. If there is no terminal and --yes is not set, it returns a usage error. That error includes pastTenseVerb, as
-// in "nothing was signed".
+// ConfirmDestructiveAction asks the user to accept a loss that the caller has already described. It returns
+// walletdir.ErrPromptDeclined if the user answers no. If there is no terminal and --yes is not set, it returns a usage error.
+// That error includes pastTenseVerb, as in "nothing was signed".
 func (p *Prompt) ConfirmDestructiveAction(ctx context.Context, pastTenseVerb string) error {
 	if !p.CanConfirm() {
 		return errtag.Usagef("this step needs your confirmation, and there is no terminal for a prompt, so nothing was %s: "+

@@ -56,7 +56,8 @@ func takesOneValue(f *pflag.Flag) bool {
 	return !isList && !strings.HasPrefix(f.Value.Type(), "stringTo")
 }
 
-// passedByUnits maps a command name to the flags that the packaged systemd units pass before $OPTIONS.
+// passedByUnits maps a command name to the flags that the packaged systemd units put on the command line before $OPTIONS. An
+// operator may override these flags by repeating them in $OPTIONS.
 var passedByUnits = map[string]string{
 	"backup":  "config default-dir keep retry changes journal",
 	"restore": "config identity rehearse unattended metrics-file",

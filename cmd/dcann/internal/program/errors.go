@@ -20,8 +20,8 @@ const (
 // limitedLookup tags the error of a rate-limited lookup.
 var limitedLookup = errtag.New("It is safe to repeat the command later.")
 
-// MarkQuotaErrorRetryable wraps the error of a read-only command. After a Quota error, such a command exits with ExitUnavailable, because
-// the lookup is safe to repeat. A write that exceeds a quota still exits with ExitRefused.
+// MarkQuotaErrorRetryable wraps the error of a read-only command. After a Quota error, such a command exits with ExitUnavailable,
+// because the lookup is safe to repeat. A write that exceeds a quota still exits with ExitRefused.
 func MarkQuotaErrorRetryable(err error) error {
 	if errors.Is(err, registry.Quota) {
 		return limitedLookup.Wrap(err)

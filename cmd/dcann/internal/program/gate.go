@@ -31,7 +31,7 @@ func (n *Network) StrictGateTransport(allowPrivateAddresses bool) (http.RoundTri
 		next = n.Transport
 	}
 	t, err := next()
-	if n.session.IsFlagOnCommandLine("retry") { // ignore DCANN_RETRY, or one dead vault would delay every command
+	if n.session.IsFlagOnCommandLine("retry") { // ignore DCANN_RETRY, or one unreachable vault would delay every command
 		t = n.WithRetries(t)
 	}
 	return gateTransport{t, n}, err
@@ -40,7 +40,8 @@ func (n *Network) StrictGateTransport(allowPrivateAddresses bool) (http.RoundTri
 // GateRequestFailedPermanently reports whether any request through a GateTransport has failed in a way that retrying cannot fix.
 func (n *Network) GateRequestFailedPermanently() bool { return n.refused.Load() }
 
-// gateTransport records permanent failures for GateRequestFailedPermanently, because gate clients keep only the text of a transport error.
+// gateTransport records permanent failures for GateRequestFailedPermanently, because gate clients keep only the text of a
+// transport error.
 type gateTransport struct {
 	next    http.RoundTripper
 	network *Network

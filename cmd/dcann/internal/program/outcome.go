@@ -14,8 +14,8 @@ import (
 
 // An outcome holds the events of a run that FinishCommand must report, even if the command itself succeeds.
 type outcome struct {
-	// typedTrust and typedPassphrase are true only for flags on the command line. An environment variable is allowed to go
-	// unused.
+	// typedTrust and typedPassphrase are true if --trust and --passphrase-file, respectively, are on the command line. Their
+	// environment variables do not set these fields, because a command may ignore a variable.
 	typedTrust, typedPassphrase bool
 	usedPassphrase              atomic.Bool
 	unproved                    error

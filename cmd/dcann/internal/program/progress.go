@@ -38,7 +38,8 @@ func (p *Progress) SetBytesDone(bytesDone, totalBytes int64) {
 	}
 }
 
-// SetItemsDone records the number of finished items, and their share of the whole, from 0 to 1. A fractionDone of 0 means unknown.
+// SetItemsDone records the number of finished items, and their share of the whole, from 0 to 1. A fractionDone of 0 means
+// unknown.
 func (p *Progress) SetItemsDone(itemsDone int, fractionDone float64) {
 	if p.w == nil || p.now().Sub(p.told) < 200*time.Millisecond {
 		return

@@ -108,7 +108,8 @@ func checkUnambiguous(valueType, typed string) error {
 	return nil
 }
 
-// asFraction rewrites a number such as 10.000 or 1.125 so that its dot can only be a decimal point.
+// asFraction rewrites a number so that its dot cannot be read as a thousands separator. For example, 10.000 becomes 10, and
+// 1.125 becomes 1.1250.
 func asFraction(number string) string {
 	if !strings.HasSuffix(number, "0") {
 		return number + "0"

@@ -34,8 +34,8 @@ const (
 	MetricsFile OutputKind = "metrics file of a test restore"
 	SampleFile  OutputKind = "sample"
 
-	// DownloadFile replaces a file only with --replace. The command calls CheckSafeToOverwrite itself, because only the command knows
-	// whether the contents differ.
+	// DownloadFile replaces a file only with --replace. The command calls CheckSafeToOverwrite itself, because only the command
+	// knows whether the contents differ.
 	DownloadFile OutputKind = "download"
 
 	// EditedFile is a file or directory that the command modifies in place. The command reads it first, and rejects any other
@@ -182,8 +182,8 @@ func (s *Session) checkNotInput(path string, inputs ...string) error {
 	return nil
 }
 
-// CheckSafeToOverwrite returns an error unless a download may replace the file at path, regardless of the download's contents.
-// allowReplace is the value of --replace.
+// CheckSafeToOverwrite returns an error unless a download may replace the file at path. It does not compare the file with the
+// download. allowReplace is the value of --replace.
 func (s *Session) CheckSafeToOverwrite(path string, allowReplace bool) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // opening a named pipe would block
 		return fmt.Errorf("%s is not a regular file", path)

@@ -54,8 +54,8 @@ func (r *askFlags) signInAlone() bool {
 		"frequency", "retention", "onward", "terms", "terms-file", "pay", "discount"}, r.flags.Changed)
 }
 
-// AddAccessRequestFlags defines the flags that describe the access which a company requests. To get their values, call the returned
-// function after parsing.
+// AddAccessRequestFlags defines the flags that describe the access which a company requests. To get their values, call the
+// returned function after parsing.
 func AddAccessRequestFlags(f *pflag.FlagSet) func() (grant.Ask, error) {
 	r := new(askFlags)
 	r.add(f)

@@ -50,8 +50,8 @@ func newGrantOptions(s *program.Session) grantOptions {
 	return grantOptions{companyOptions: companyOptions{session: s}}
 }
 
-// withCompany calls the "run" function with a client that signs as the company id. It passes the "replaced" callback, which may
-// be nil, to company.Options.OnReplaced.
+// withCompany calls the "run" function with a client that signs on behalf of the company with the given ID. The "replaced"
+// callback becomes company.Options.OnReplaced, and may be nil.
 func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
 	key, err := a.session.Keyring().Key(a.keyFile)

@@ -11,7 +11,7 @@ import (
 // warnOfCurrency warns if a promised payment is in an unknown currency. This is not an error, because the built-in list can be
 // outdated.
 func warnOfCurrency(s *program.Session, c *grant.Consideration) {
-	if c == nil || len(c.Currency) != 3 { // signing refuses other lengths
+	if c == nil || len(c.Currency) != 3 { // a code of any other length is rejected later, at signing
 		return
 	}
 	if _, err := currency.ParseISO(c.Currency); err == nil {

@@ -145,7 +145,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	if typed := s.Flags.Lookup("company").Value.String(); typed != "" {
 		id, err = input.ParseID(typed)
 		checked = id
-	} else { // only the country matters here, so validate with a dummy identifier
+	} else { // the company has no ID yet, so validate with a dummy ID in the right country
 		var country registry.Country
 		country, err = o.dir.CountryOfOrg(ctx, "")
 		checked = registry.ID("did:dcann:" + string(country) + ":bciqd5lspvuwjfzknd5ye6wotcnxbiyqv3upf3szih35g36u5km5ripy")

@@ -27,7 +27,7 @@ var settingsTemplate string
 // noCompany is a placeholder line in newly generated settings. The line is replaced once the company is registered.
 const noCompany = `company: ""`
 
-// datedScopes maps a scope to its shape. "dcann connector init" offers these in addition to the standard OpenID Connect scopes.
+// datedScopes maps each scope that "dcann connector init" offers, beyond the standard OpenID Connect scopes, to its shape.
 var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
 	"listening": "listening", "viewing": "viewing"}
 

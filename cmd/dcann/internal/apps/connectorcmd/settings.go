@@ -134,7 +134,7 @@ func (r *role) addScope(e settings.YAMLEntry) error {
 	if err := r.defaults.ApplyToFlags(f); err != nil {
 		return fmt.Errorf("scope-defaults: %w", err)
 	}
-	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // a links-only scope ignores the default action and frequency
+	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // a scope with only identity links ignores these two defaults
 		f.Lookup("action").Changed = false
 		f.Lookup("frequency").Changed = false
 	}

@@ -39,7 +39,7 @@ func (o *operator) call(ctx context.Context, path string, in admin.Request, out 
 	return program.ClassifyConfigError(limited.Call(ctx, http.MethodPost, path, in, out))
 }
 
-// longCall is like call, but waits for as long as the gate is alive.
+// longCall is like call, but has no overall deadline: it waits for as long as the gate is alive.
 func (o *operator) longCall(ctx context.Context, path string, in admin.Request, out any) error {
 	return program.ClassifyConfigError(o.client.Call(ctx, http.MethodPost, path, in, out))
 }

@@ -151,7 +151,7 @@ func (f *codeFile) finish(results []admin.Invitation) error {
 		return err
 	}
 	rest, continues := bytes.CutPrefix(rows.Bytes(), written)
-	// The file has been edited. Write all rows again, because a repeated row is better than a lost code.
+	// If the bytes on disk differ, the file was edited. Write all rows again, because a repeated row is better than a lost code.
 	if !continues {
 		rest = append([]byte("\n"), rest...)
 	}

@@ -255,7 +255,7 @@ func (l *accountList) readAll() (batches int, isUTF8 bool, _ error) {
 
 func allUTF8(cells ...string) bool { return utf8.ValidString(strings.Join(cells, " ")) }
 
-// indexFolder adds a row's folder to the index, even if the row is refused.
+// indexFolder adds a row's folder to the index, even if the row itself is invalid.
 func (l *accountList) indexFolder(row table.Row) error {
 	column := l.columns["folder"]
 	if column < 0 {

@@ -66,7 +66,8 @@ func runCompareQuestions(ctx context.Context, opts *argsOptions, p *holder.Passp
 // decimals matches a number that ends in one or two decimal places. Three digits after the separator would be a thousands group.
 var decimals = regexp.MustCompile(`^(.*\d)([.,])(\d\d?)$`)
 
-// roundedDown parses a decimal number and rounds it down. Ranges begin at whole numbers, so rounding never changes the range.
+// roundedDown parses a decimal number and rounds it down. Answer ranges begin at whole numbers, so the rounded number is always
+// in the same range as the original.
 func roundedDown(typed string) (int64, error) {
 	m := decimals.FindStringSubmatch(input.TrimSpaceAndQuotes(typed))
 	if m == nil || strings.Contains(m[1], m[2]) {

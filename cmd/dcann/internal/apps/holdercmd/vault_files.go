@@ -37,8 +37,8 @@ type transfer struct {
 	fault error // why the file was left out
 }
 
-// filesAtOnce is the number of concurrent transfers. It lets a gate commit several small files together, and is well below the
-// gate's per-key limit.
+// filesAtOnce is the number of concurrent transfers. It is high enough for a gate to commit several small files together, and
+// well below the gate's per-key limit.
 const filesAtOnce = 16
 
 // A batch uploads or downloads several files concurrently, and shows their progress.

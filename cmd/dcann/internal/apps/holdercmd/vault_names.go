@@ -13,8 +13,8 @@ import (
 )
 
 // A file system may treat different names as equal, because of case, Unicode normalisation, or long and short names. The rules
-// vary, so "dcann vault get" does not try to reproduce them. It replaces a file only if the directory lists the file under the
-// download's own name. If a file exists but is not listed under that name, the two names collide.
+// vary, so "dcann vault get" does not try to reproduce them. It replaces a local file only if the directory listing has the
+// download's exact name. If a file exists at that path but is listed under another name, the two names collide.
 
 const renameHint = "download this file separately, and give it another name with --out"
 
@@ -56,7 +56,7 @@ func (l listing) has(name string) bool {
 	}
 
 	if !l.read[folder] {
-		entries, _ := fs.ReadDir(l.dir, folder) // nothing is replaced in a folder that cannot be listed
+		entries, _ := fs.ReadDir(l.dir, folder) // on error the folder looks empty, so no file in it is replaced
 		for _, entry := range entries {
 			l.paths[path.Join(folder, entry.Name())] = true
 		}

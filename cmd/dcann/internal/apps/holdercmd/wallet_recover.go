@@ -236,8 +236,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		sayHowToKeep(s, done.NewSheet)
 	}
 
-	// An unreachable vault causes only a warning, because the registry enforces the recovery. Rerunning the command would replace
-	// the keys again.
+	// An unreachable vault causes only a warning, because the recovery has already taken effect in the registry. An error would
+	// prompt the user to rerun the command, which would replace the keys again.
 	moves, err := p.Moves.ListUnfinishedMoves(ctx)
 	if err != nil {
 		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)

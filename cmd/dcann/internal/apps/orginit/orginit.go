@@ -112,7 +112,8 @@ func (d ConfigDir) FetchOrgRecord(ctx context.Context, id registry.ID, role regi
 	return r, err
 }
 
-// PrintAdviceToMoveKeys tells the user to move the rotation key and the backup key off the server, if they are still in the directory.
+// PrintAdviceToMoveKeys tells the user to move the rotation key and the backup key off the server, if they are still in the
+// directory.
 func (d ConfigDir) PrintAdviceToMoveKeys(w io.Writer) {
 	if _, err := os.Stat(d.Path(RotationKeyFile)); err == nil {
 		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationKeyFile))
@@ -130,8 +131,8 @@ func RenderConfigTemplate(templateText string, values any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// PrepareTrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a trust
-// file or a zone root, which PrepareTrustSettings adds to filesToWrite.
+// PrepareTrustSettings returns the settings that make a server trust the same registries as this command. The settings refer to a
+// trust file or a zone root, which PrepareTrustSettings adds to filesToWrite.
 func (d ConfigDir) PrepareTrustSettings(filesToWrite map[string][]byte) (_ map[string]any, err error) {
 	a := d.Session
 	settings := map[string]any{}

@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is like settings.HTTPServerRole, for a server that an organisation runs. ToSettingsRole and ToSettingsRoleWithKeyCheck convert it to
-// a settings.HTTPServerRole.
+// Role is like settings.HTTPServerRole, for a server that an organisation runs. ToSettingsRole and ToSettingsRoleWithKeyCheck
+// convert it to a settings.HTTPServerRole.
 type Role interface {
 	settings.Reader
 	Open(context.Context, *ServerEnv) (*orgserver.AppHooks, error)
@@ -34,8 +34,8 @@ type ServerEnv struct {
 // ToSettingsRole returns a settings.HTTPServerRole that opens the given role immediately.
 func ToSettingsRole(orgRole Role) settings.HTTPServerRole { return &role{Role: orgRole} }
 
-// ToSettingsRoleWithKeyCheck wraps orgRole in a settings.HTTPServerRole. The wrapper does not open orgRole until the organisation's
-// verified record lists the server's signing key. Errors from orgRole.Load become usage errors.
+// ToSettingsRoleWithKeyCheck wraps orgRole in a settings.HTTPServerRole. The wrapper does not open orgRole until the
+// organisation's verified record lists the server's signing key. Errors from orgRole.Load become usage errors.
 func ToSettingsRoleWithKeyCheck(orgRole Role) settings.HTTPServerRole {
 	return &role{Role: orgRole, proved: true}
 }

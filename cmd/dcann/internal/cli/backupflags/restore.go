@@ -121,8 +121,8 @@ func (r *Restore) LocateBackup(backupSettings settings.BackupSettings, args []st
 	return err
 }
 
-// CloseAndRecordOutcome closes the connections, and records the outcome of an unattended test restore. It returns restoreErr, with any advice
-// added.
+// CloseAndRecordOutcome closes the connections, and records the outcome of an unattended test restore. It returns restoreErr,
+// with any advice added.
 func (r *Restore) CloseAndRecordOutcome(ctx context.Context, serverName string, restoreErr error) error {
 	if r.Input != nil {
 		r.Close()
@@ -130,8 +130,8 @@ func (r *Restore) CloseAndRecordOutcome(ctx context.Context, serverName string, 
 	return r.TestRestore.WriteMetrics(ctx, serverName, r.SuggestOlderBackup(restoreErr))
 }
 
-// ParseTimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because a
-// wrong guess could lose hours of data.
+// ParseTimeFlag parses the named flag as a time, and returns the zero time if the flag is unset. It requires a time zone, because
+// a wrong guess could lose hours of data.
 func ParseTimeFlag(c program.Command, flagName string) (time.Time, error) {
 	flag := c.Flags().Lookup(flagName)
 	if !flag.Changed {

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// AddHelpCommands adds the help topics, the help command, the usage format and the aliases to root. Call it once all commands are added.
+// AddHelpCommands adds the help topics, the help command, the usage format and the aliases to root. Call it once all commands are
+// added.
 func AddHelpCommands(root *cobra.Command) {
 	for _, a := range audiences {
 		root.AddCommand(a.page())
@@ -52,8 +53,8 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			// Allow extra words after a command that has flag parsing off. Such a command is the stub of a group that this build
-			// omits.
+			// Allow extra words after a command with DisableFlagParsing. Such a command is a placeholder for a command group that
+			// this build omits.
 			if err != nil || len(rest) > 0 && !c.DisableFlagParsing {
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.SuggestCommand(c, rest))
 			}

@@ -16,7 +16,7 @@ import (
 )
 
 // This file waits once for each country's next checkpoint, so that the results for a list include very recent changes. A command
-// that resolves a single record sends the same request, but only to open the connection. That command does not wait.
+// that resolves a single record does not wait. It sends the same request, but only to open the connection early.
 //
 // The wait is only a convenience, and the response is ignored. If the request fails, the next lookup contacts the same nodes, and
 // reports the cause. A timeout is the only failure that matters: after a timeout, a proof of absence may be out of date.
@@ -77,8 +77,8 @@ func (p *VerifyingResolver) beginCheckpointWait(ctx context.Context, trust resol
 }
 
 // checkpointClient returns a client that tries one more node after every 2 s without a response. If there is only one URL, the
-// client tries that URL twice, because a load balancer at the URL may have lost the first request. The second request reuses the
-// connection, since the first request is often just slow.
+// client tries that URL twice, because a load balancer at the URL may have lost the first request. The second request uses the
+// same connection, because the first request is often just slow and the connection still works.
 func (p *VerifyingResolver) checkpointClient(home resolver.Registry) (*client.Client, error) {
 	transport, err := p.session.Network().Transport()
 	if err != nil {

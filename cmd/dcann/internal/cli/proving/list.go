@@ -81,11 +81,12 @@ func (p *VerifyingResolver) NewListResolverWithOptions(o ListOptions) lists.Reso
 	}
 }
 
-// findRow looks up one row. It retries after an outage while both the failing record and its country have retry time left.
+// findRow looks up one row. During an outage, it retries until --retry runs out for either the failing record or its country.
 func (p *VerifyingResolver) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
 	began := time.Now()
 
-	// Any row may depend on an unreachable country: the row's record may have moved to that country, or name a provider in it.
+	// Shorten the timeout for every row, because any row may depend on an unreachable country. The row's record may have moved to
+	// that country, or name a provider in it.
 	dead := p.outages.AbandonedServers()
 	if keepGoing && len(dead) > 0 {
 		q.Silence = deadCountryTimeout

@@ -45,8 +45,8 @@ func NewGrantSigner(org *resolver.Result, key keyring.Signer) (grant.Signer, err
 		key.File, org.ID)
 }
 
-// VerifyingResolver looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for concurrent
-// use.
+// VerifyingResolver looks up records, and verifies their proofs against the command's trust file or root zone. It is safe for
+// concurrent use.
 type VerifyingResolver struct {
 	session         *program.Session
 	Resolver        *resolver.Resolver

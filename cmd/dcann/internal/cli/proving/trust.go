@@ -48,8 +48,8 @@ func LoadTrustFile(path string) (wallet.Trusted, error) {
 	return wallet.Trusted{Trust: trust, Text: text, From: path}, nil
 }
 
-// LoadTrustForBundle returns the trust configuration to verify b against: --trust, or else the root zone, or else the wallet's trust
-// file.
+// LoadTrustForBundle returns the trust configuration to verify b against: --trust, or else the root zone, or else the wallet's
+// trust file.
 func LoadTrustForBundle(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet.Trusted, error) {
 	if s.TrustFile == "" {
 		if t, err := zoneTrust(ctx, s, b); !errors.Is(err, program.ErrNoZone) {

@@ -63,8 +63,8 @@ func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id r
 	}
 
 	stated, err := c.Record(ctx, id)
-	// Use the proved record alone if this registry does not return the same one, for example because the record is in another
-	// country.
+	// The registry's response adds the two unverified fields. Ignore the response if it is an error or has a different head, for
+	// example because the record is in another country.
 	if err != nil || stated.Head != proved.Head {
 		return proved, nil
 	}

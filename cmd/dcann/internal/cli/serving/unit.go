@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// NewSystemdUnitCommand returns a server's systemd-unit command. The command ignores environment variables, because the unit will not
-// have them.
+// NewSystemdUnitCommand returns a server's systemd-unit command. The command ignores environment variables, because the unit will
+// not have them.
 func NewSystemdUnitCommand(k settings.Kind, a *program.Session) *cobra.Command {
 	server := k.Name
 	words := cmp.Or(k.CommandName, k.Name)
@@ -57,7 +57,7 @@ the user dcann, that is the default instead.`,
 			u.User = *user
 		}
 		u.Arguments = settings.QuoteSystemdArgs(append(strings.Fields(words), "--config", file)...)
-		// Units with a watchdog keep their own quoting style, because scripts match on it.
+		// A unit with a watchdog quotes only the file name, because scripts match on that form.
 		if u.Watchdog > 0 {
 			u.Arguments = words + " --config " + settings.QuoteSystemdArgs(file)
 		}

@@ -96,8 +96,8 @@ func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (
 			return wallet.Letter{}, err
 		}
 
-		// A passport's old country may have lost the operation that transferred the passport abroad. In that country, the holder
-		// may then sign only a repeated transfer, or a recovery that first undoes a thief's changes.
+		// A restore in the passport's old country may have lost the operation that transferred the passport abroad. The holder
+		// may then sign only two things in that country: the transfer again, or a recovery that first undoes a thief's changes.
 		if at.MoveLost && d.Act != registry.Transfer && d.Act != registry.Recover {
 			return wallet.Letter{}, refusal
 		}

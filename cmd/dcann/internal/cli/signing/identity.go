@@ -28,8 +28,8 @@ func IsAccredited(ctx context.Context, c *client.Client, id registry.ID) (bool, 
 	return shown.Organisation != nil && shown.Organisation.Status == registry.OrgActive, nil
 }
 
-// WarnIfAccreditationWouldLapse calls WarnOfRisk if the next operation would return an accredited organisation to pending status, and
-// reports whether it warned. outageAdvice says how to avoid the resulting outage.
+// WarnIfAccreditationWouldLapse calls WarnOfRisk if the next operation would return an accredited organisation to pending status,
+// and reports whether it warned. outageAdvice says how to avoid the resulting outage.
 func (p *Prompt) WarnIfAccreditationWouldLapse(ctx context.Context, c *client.Client, history *registry.Replay,
 	nextOperation registry.Content, outageAdvice string) (bool, error) {
 	if !ChangesOrgIdentity(history, nextOperation) {

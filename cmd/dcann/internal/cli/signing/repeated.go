@@ -53,8 +53,8 @@ func findCreate(ctx context.Context, c *client.Client, create *registry.Operatio
 			continue
 		}
 
-		// Anybody can list someone else's key, but only the key's owner can have signed a create operation with exactly this
-		// record.
+		// A matching name and keys are not enough, because anybody can list someone else's key. Only the key's owner can have
+		// signed a create operation with exactly this record, so compare the create operations.
 		history, _, err := c.Replay(ctx, listed.ID)
 		if err != nil {
 			return nil, err

@@ -89,7 +89,7 @@ func SignAndSubmit(ctx context.Context, s *program.Session, sub Submission) (wal
 		return wallet.Letter{}, client.Result{}, err
 	}
 
-	// Context.Sign normally waits for the zone refresh. It is not called when a saved object is resent, so wait here.
+	// Context.Sign normally waits for the root zone refresh. Resending a saved object skips Context.Sign, so wait here instead.
 	if hasLetter(s.Outbox) {
 		if err := s.AwaitZoneRefresh(ctx); err != nil {
 			return wallet.Letter{}, client.Result{}, err

@@ -80,7 +80,7 @@ type editor struct {
 	*registry.Record
 	past  []registry.Accepted
 	ring  registry.Keyring
-	iat   int64 // the operation's time; a key retired at an earlier time is treated as stolen
+	iat   int64 // the operation's time; retiring a key as of an earlier time declares it stolen
 	notes []string
 }
 

@@ -44,7 +44,7 @@ func (f *peopleFlags) people(ctx context.Context, a *program.Session, t host) (*
 		}
 	}
 	if f.provider != "" && f.country != "" {
-		return p, nil // the target may be a baseline server that cannot answer queries
+		return p, nil // send no query, because the target may be a baseline server rather than a registry
 	}
 
 	c, err := a.Network().ClientWithOptions(client.Options{Timeout: a.Timeout, Retry: a.Retry})

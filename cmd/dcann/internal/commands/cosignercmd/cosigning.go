@@ -42,7 +42,8 @@ func (p *cosigning) loadKey(a *program.Session) error {
 	return program.ClassifyConfigError(err)
 }
 
-// loadOwnKey calls loadKey, and uses the public key as the server's identity for its marker file.
+// loadOwnKey calls loadKey. It then sets up the marker file that shows that the server has run before, using the public key to
+// identify the server.
 func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err

@@ -41,8 +41,7 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 	})
 }
 
-// awaitMajorityWithout retries majorityWithout until --retry expires. It retries for longer if the voters' reports are still too
-// old to give an answer.
+// awaitMajorityWithout retries majorityWithout until --retry expires. After errOldReports, it retries even beyond that limit.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
 	policy := o.app.RetryPolicy(func(err error) (bool, time.Duration) {

@@ -217,7 +217,8 @@ revoke, raise an organisation's epoch or sign a policy.`,
 			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
-		// Key changes are compared with this copy. With --successor, the old keys have already been dropped from it.
+		// The check for dropped or promoted keys compares with this copy. With --successor, the copy already lacks the old keys,
+		// so the operator need not list them in --withdraw.
 		kept := p
 		p.Version++
 		if f.Changed("accreditation") {

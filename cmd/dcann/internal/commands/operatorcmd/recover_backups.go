@@ -82,8 +82,8 @@ func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ 
 		replaced := t.ID != own && slices.Contains(lineage, t.ID)
 		further := t.Index > survivor.Index || t.Term > survivor.Term
 
-		// If an unrelated timeline's backups record no Raft term, they cannot be compared, so the timeline counts as ahead. The
-		// exception is a surviving node that has no timelines, because the node may have crashed soon after a restore. Such a
+		// An unrelated timeline whose backups record no Raft term cannot be compared, so assume that it is ahead. Do not assume
+		// this if the surviving node has recorded no timelines, because the node may have crashed soon after a restore. Such a
 		// node is compared by index and term alone.
 		incomparable := t.ID != own && t.ID != "" && t.Term == 0 && len(lineage) > 0
 		if !replaced && (further || incomparable) {

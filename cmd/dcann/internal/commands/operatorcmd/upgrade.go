@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxContactAge is how long a member's reported version is trusted after the leader's last contact with that member. A member
-// that is down may come back with another release.
+// maxContactAge is how long a member's reported version is trusted after the leader's last contact with that member. The limit is
+// needed because a member that is down may come back running another release.
 const maxContactAge = 3 * time.Second
 
 // contactTimeout is how long the command waits for the leader to hear from all members.

@@ -37,8 +37,8 @@ func runShow(ctx context.Context, s *program.Session, arg string) error {
 	})
 }
 
-// The allowed values of --role and --status. They exclude "pending", because an operator never signs that status. An organisation
-// is pending until an "active" status confirms its details.
+// The allowed values of --role and --status. The statuses exclude "pending", because an operator never signs that status. An
+// organisation is pending until the operator confirms its details by signing the status "active".
 var (
 	roles    = []string{string(registry.RoleProvider), string(registry.RoleRecipient), string(registry.RoleAttestor)}
 	statuses = []string{string(registry.OrgActive), string(registry.OrgSuspended), string(registry.OrgRevoked)}

@@ -196,12 +196,12 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 		s.Say("the organisation declares this use of data: %s", input.FormatUse(u))
 	}
 
-	if !declines && o.warnOfLoss(epoch) { // an applicant has nothing to lose
+	if !declines && o.warnOfLoss(epoch) { // a declined applicant has no customers or grants to lose
 		if err := o.prompt.ConfirmDestructiveChange(ctx); err != nil {
 			return wallet.Letter{}, err
 		}
-		// The registry may have accepted another status during the prompt. The new status must not have an earlier date than that
-		// other status.
+		// Refresh the timestamp. The registry may have accepted another status during the prompt, and the new status must not be
+		// dated before it.
 		at.IssuedAt = max(at.IssuedAt, s.NowUnix())
 	}
 	return o.sign(at, id, history.Lineage().Head)

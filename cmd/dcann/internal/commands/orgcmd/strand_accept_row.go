@@ -48,8 +48,8 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult
 	return lists.FailedResult(it.Text, err), nil
 }
 
-// strandLimit returns the quota error in err if the per-strand limit was exceeded. Only that error contains the passport's head.
-// For the per-address rate limit and all other errors, strandLimit returns nil.
+// strandLimit returns the quota error in err if the per-strand limit was exceeded. It recognises that error by its Head field,
+// which the per-address rate limit does not set. For that limit and all other errors, strandLimit returns nil.
 func strandLimit(err error) error {
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
 		return e
@@ -109,9 +109,9 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (li
 
 func (s *accepting) checksPaths() bool { return s.opts.hasPath || s.opts.hasPathColumn }
 
-// inForce reports whether the last statement, which may be nil, is still in force. The statement must have the given content. It
-// must also be signed with the command's key, and the provider must still use that key. If in doubt, inForce returns false, so
-// that the registry decides.
+// inForce reports whether a strand's last statement, which may be nil, makes a new one unnecessary. The last statement must have
+// the given content, and be signed with the command's key. The provider must still use that key. If in doubt, inForce returns
+// false, so that the new statement is sent and the registry decides.
 func (s *accepting) inForce(ctx context.Context, last *registry.Acceptance, content registry.AcceptanceContent) bool {
 	if last == nil || last.Accepted != *content.Accepted {
 		return false

@@ -48,7 +48,8 @@ func (p *publishedStrands) find(ctx context.Context, c *client.Client, id regist
 		return publishedStrand{}, err
 	}
 
-	// Only the passport's own registry may see a private strand, so the first request left out the disclosure.
+	// The first request left out the disclosure, because only the passport's own registry may see a private strand. That registry
+	// is now known to be c, so repeat the request with the disclosure.
 	if ref.Strand.Visibility == registry.Granted {
 		query := proof.Query{Disclosures: []registry.Disclosure{ref.Disclosure}}
 		bundle, _, err = c.Bundle(ctx, id, query, false)
@@ -119,7 +120,7 @@ func (p *publishedStrands) await(ctx context.Context, c *client.Client) error {
 	}
 	defer close(wait.done)
 
-	// Without this timeout, --retry would keep waiting for a log that does not exist.
+	// Without this timeout, --retry would keep waiting for a registry that publishes no log.
 	limited, cancel := context.WithTimeout(ctx, 2*wire.MaxWait)
 	defer cancel()
 	const sealed = true

@@ -119,7 +119,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	// An operation that retires a key cannot be sent before its timestamp, so give it an earlier one.
+	// A registry rejects an operation that retires a key until the operation's timestamp has passed, so postdate it less.
 	if walletdir.OperationRetiresKey(u.Draft.Content) {
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}

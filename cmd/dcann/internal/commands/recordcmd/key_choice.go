@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// KeysToKeepFlags holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no default:
-// a thief signs with the owner's own keys, so the command cannot tell a theft from a mistake.
+// KeysToKeepFlags holds the flags that choose which keys to keep after a theft, a loss or the user's own mistake. There is no
+// default: a thief signs with the owner's own keys, so the command cannot tell a theft from a mistake.
 type KeysToKeepFlags struct {
 	Rotation, Remove []string
 	Keep             bool
@@ -45,8 +45,8 @@ func (c *KeysToKeepFlags) EditKeys(s *program.Session, history *registry.Replay,
 	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: additions}))
 }
 
-// EditRecoveryDraft calls EditKeys on a draft that undoes operations. The draft may restore a key that signed one of those
-// operations. The user must then choose whether to keep the restored key, and whether to keep the record's listed keys.
+// EditRecoveryDraft calls EditKeys on a draft that undoes operations. The draft may restore a rotation key that signed one of
+// those operations. The user must then choose whether to keep that key, and whether to keep the other keys in Record.Keys.
 // EditRecoveryDraft fails if the flags do not state that choice.
 func (c *KeysToKeepFlags) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
 	additions ...signing.KeyAddition) error {

@@ -117,7 +117,7 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeysToKeepFla
 }
 
 // checkRepaired is called when nothing is left to sign. It returns an error if some losses from the restore are still unrepaired.
-// Losses can remain after a recovery or after "dcann passport check --accept", because both set the old proof aside.
+// That can happen after a recovery or "dcann passport check --accept", because both replace the saved proof that showed the loss.
 func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if err := revivedSheet(s, id, t); err != nil {
 		return err

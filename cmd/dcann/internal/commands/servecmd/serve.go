@@ -109,7 +109,7 @@ func (r *nodeRole) Load(s *settings.Settings) (err error) {
 }
 
 // The method forecast checks the node's files before a start. It warns if a voter's data is older than its backups. It also warns
-// if an empty node will wait for its operator, although the settings do not ask the node to wait.
+// if a node without data would wait to be bootstrapped manually, although the settings do not request a manual bootstrap.
 func (r *nodeRole) forecast(s *settings.Settings) []error {
 	c := r.config
 	all := append(c.CheckFiles(), s.Backups.CheckEncryptionConfigured(c.RegistryCountry(), c.Data))

@@ -32,9 +32,9 @@ const (
 // fitQuorum returns a trust file that the registry's proofs can satisfy. The file's quorum is at least as strong as the quorum of
 // witnesses that the registry's voters require. fitQuorum also returns a notice for the user, which may be empty.
 //
-// A node's report can only strengthen a file. The only change that fitQuorum makes is to add the registry's witnesses to a file
-// that has none. It does not add them to a file with several countries, because one country's quorum would reject the other
-// countries' proofs. Such a file is the exception that keeps a weaker quorum.
+// The only change that fitQuorum makes is to add the registry's witnesses to a file that has none, so a node's report can never
+// weaken a file. If such a file lists several countries, it keeps its weaker quorum, because one country's quorum would reject
+// the other countries' proofs.
 func fitQuorum(file string, log logDescription) (fitted, notice string, _ error) {
 	statedText, err := firstTrust(log.keys, log.witnesses)
 	if err != nil {
@@ -67,7 +67,7 @@ func fitQuorum(file string, log logDescription) (fitted, notice string, _ error)
 		return file, "", nil
 	}
 
-	// The two files may call a witness by different names.
+	// Match the witnesses by key, because the trust file and the registry may give the same witness different names.
 	origin := stated.Logs()[0].Origin
 	statedNames := map[string]string{}
 	for _, w := range stated.Witnesses(origin) {

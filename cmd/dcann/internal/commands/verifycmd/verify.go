@@ -196,7 +196,7 @@ func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSea
 		now = sealed
 	}
 	answer, err := proof.Verify(b, trust.Trust, knownFrom(earlier), now)
-	// Retry without the newer bundles. They may prove events that b is too old to contain.
+	// On failure, retry without the bundles that are newer than b. They may prove events that b is too old to contain.
 	if err != nil {
 		older := slices.DeleteFunc(slices.Clone(earlier), func(e verified) bool { return e.Time.After(sealed) })
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
