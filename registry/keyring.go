@@ -35,8 +35,8 @@ type KeySpan struct {
 // InUse reports whether the key is listed and not retired.
 func (s KeySpan) InUse() bool { return s.Until == 0 && !s.Stolen }
 
-// A keyEnd says whether and when a key was retired or stolen, according to the latest operation. It applies to the key under any
-// key ID.
+// A keyEnd says whether and when a key was retired or stolen, according to the latest operation. It belongs to the public key
+// itself, whichever key IDs that key is listed under.
 type keyEnd struct {
 	retired *int64
 	until   Millis
@@ -65,7 +65,7 @@ func KeyringOf(orgHistory []Accepted) (ring Keyring) {
 		}
 
 		for _, k := range listed {
-			if k.Retired == nil { // assume that o removes the key (the next loop corrects this if o lists the key)
+			if k.Retired == nil { // a key removed without retirement counts as stolen; the next loop resets the keys that o lists
 				ends[k.Key] = keyEnd{stolen: true}
 				removed[name{k.ID, k.Key}] = true
 			}
@@ -130,8 +130,8 @@ func (ring Keyring) At(signedAt time.Time) Keyring {
 	})
 }
 
-// validBetween reports whether a signature is valid, if it was made at an unknown time between earliest and latest. If s.Until
-// falls within that range, the signature is valid for a retired key, and invalid for a stolen key.
+// validBetween reports whether a signature made at some unknown time between earliest and latest is valid. If s.Until falls
+// within that range, the signature is valid for a retired key, and invalid for a stolen key.
 func (s KeySpan) validBetween(latest, earliest Millis) bool {
 	if s.Stolen {
 		return latest < s.Until

@@ -101,8 +101,9 @@ func (v Verified) Next() Lineage { return v.next }
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
 // Check validates nextOp, which must come from ParseOperation, against the lineage of its record. l is nil if there is no such
-// record. The checks run in the order of the list in registry/FORMAT.md, beginning at HTTP status 421. The caller must first call
-// Home.Check, then detect duplicate operations (status 200), and only then call Check. Check does no I/O except through env.
+// record. The checks run in the order listed in registry/FORMAT.md, beginning with the country check (HTTP status 421). The
+// caller must first call Home.Check, then detect duplicate operations (status 200), and only then call Check. Check does no I/O
+// except through env.
 //
 // The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature or Quota (with
 // RetryAfter). An error from env.RecordAt is returned unchanged.

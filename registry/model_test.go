@@ -271,7 +271,7 @@ func (r *modelRecord) push(op *modelOp) {
 }
 
 // refundQuota exempts the undone operation and all later ones from the quotas. At most three recoveries a day get such a refund.
-// The limit is six for a recovery after which no operation can be undone.
+// The limit is six for a recovery that leaves no operation undoable.
 func (r *modelRecord) refundQuota(by, undone *modelOp) {
 	today := 0
 	for _, o := range r.accepted {
@@ -317,8 +317,8 @@ func (r *modelRecord) undoable(at int, now Millis) bool {
 		slices.ContainsFunc(rotation(r.stack[at].base), func(k string) bool { return r.outranks(k, at) })
 }
 
-// finalAt returns the time after which no operation of the record can be undone any more. It returns 0 if
-// none can be undone now. Operations by the first key are left out.
+// finalAt returns the time after which no operation of the record can be undone any more. It returns 0 if none can be undone now.
+// It ignores operations that were signed by the strongest key of their base record.
 func (r *modelRecord) finalAt(now Millis) (final Millis) {
 	if r.erased {
 		return 0

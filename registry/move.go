@@ -120,7 +120,7 @@ type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
 	From Country `json:"from"` // the source country
-	Seal Digest  `json:"seal"` // map root of the seal under which the passport is proved to be closed
+	Seal Digest  `json:"seal"` // the map root in the proof that the source has closed the passport
 	Iat  int64   `json:"iat"`
 }
 
@@ -237,8 +237,8 @@ type Step struct {
 	Country Country
 	Type    EntryType // EntryMoved, EntryArrived, or 0 for an operation
 	Seq     uint64    // seq of the operation, or of the move's transfer
-	// Move is an index in Lineage.Moves. If the step is part of a move, the index refers to that move. If the step is an
-	// operation, the index refers to the next move.
+	// Move is the number of moves completed before this step. For an EntryMoved or EntryArrived step, that is also the index of
+	// its move in Lineage.Moves.
 	Move int
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 // refundsPerDay is how many recoveries a day can refund quota. A refund means that the undone operations no longer count. Without
-// a limit, the holder of two keys could grow a history indefinitely. The limit is doubled for a recovery that leaves no operation
-// undoable, because a thief cannot sign such a recovery.
+// a limit, anyone with two rotation keys could grow a history indefinitely, by alternating updates and recoveries. The limit is
+// doubled for a recovery that leaves no operation undoable, because a thief cannot sign such a recovery.
 const refundsPerDay = 3
 
 // Counted is an element of Lineage.Recent: an operation that counts towards quotas, or a recovery that has refunded quota.

@@ -146,8 +146,8 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	// When a past history is replayed, CountUndone selects the oldest quota rule. The reason is that the history may arrive at a
-	// registry of any cluster version.
+	// A replay of a past history uses the oldest quota rule (CountUndone). When a passport moves, the destination registry stores
+	// the replayed lineage, and that registry may be at any cluster version.
 	v, err = r.lineage.Check(op, Env{
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,

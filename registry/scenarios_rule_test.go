@@ -217,7 +217,7 @@ var recoverScenarios = map[string]scenario{
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		s.mustApply("b", s.draft(Update, passport(s, "a b")))
 		first := s.mustApply("b", s.draft(Update, passport(s, "b")))
-		s.mustApply("b", s.draft(Update, passport(s, "e"))) // the thief's own keys are not in the base, so they rank last
+		s.mustApply("b", s.draft(Update, passport(s, "e"))) // "e" and "f" are not in the recovery's base, so they rank last
 		s.mustApply("e", s.draft(Update, passport(s, "e f")))
 		s.mustApply("f", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(first, passport(s, "a b")))

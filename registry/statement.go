@@ -209,8 +209,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 		return AcceptanceState{}, err
 	}
 	if moves := env.Passport.closedMoves(); moves != nil && a.Iat < moves[len(moves)-1].Closed.Unix() {
-		// An acceptance that was signed before the passport moved may have been withdrawn since. The holder may have left that
-		// withdrawal out of the imported history.
+		// Reject an acceptance that was signed before the passport moved. The provider may have withdrawn it since, and the
+		// holder may have left that withdrawal out of the imported history.
 		return AcceptanceState{}, conflict(env.Passport,
 			"iat is %d, before the passport has moved: sign the statement again", a.Iat)
 	}

@@ -16,7 +16,7 @@ const (
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's acceptance or withdrawal of the strand
 	spaceStrand     = 'b' // ref ‖ strand: the acceptance state of a strand whose disclosure was dropped
 
-	spaceSalt       = 'c' // ref ‖ seq 8: the salt of the record's change number seq, if another country accepted that change
+	spaceSalt       = 'c' // ref ‖ seq 8: the salt of operation seq, if another country accepted that operation
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
 	spaceLog        = 'j' // position 8: an entry of the registry's log

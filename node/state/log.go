@@ -135,15 +135,15 @@ func (s *Store) backfillFrom(cur *visibleState) (more bool, err error) {
 	if err == nil {
 		err = s.commitTrees(cur.trees, next, batch)
 	}
-	// If ApplyBatch has changed the trees meanwhile, an error is a false alarm, and the caller just tries again.
+	// If ApplyBatch has changed the trees meanwhile, cur is outdated. Ignore the error, and let the caller retry.
 	if err := errors.Join(err, batch.Close()); err != nil && !s.treesChanged(cur) {
 		return false, fmt.Errorf("cannot add the log's new entries to its Merkle tree: %w", err)
 	}
 	return true, nil
 }
 
-// DryRunSeal does the work of a seal and discards the result. If that work needs a damaged file, the node thus finds out before
-// the cluster commits a real seal.
+// DryRunSeal does the work of a seal and discards the result. It lets a node detect a damaged file that the seal would read,
+// before the cluster commits a real seal.
 func (s *Store) DryRunSeal() error {
 	cur := s.visible.Load()
 	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)
@@ -160,8 +160,8 @@ func (s *Store) DryRunSeal() error {
 	return err
 }
 
-// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, the trees' rows no longer match cur,
-// and an error that reports damage is a false alarm.
+// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, the trees' rows do not match cur, so
+// a merkle.Damaged error from reading them with cur does not indicate real damage.
 func (s *Store) treesChanged(cur *visibleState) bool {
 	// Wait for ApplyBatch to finish. It may have written tree rows without having made the new trees visible yet.
 	s.applying.Lock()

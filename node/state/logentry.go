@@ -82,7 +82,7 @@ type objectRef struct {
 type logEntryRow struct {
 	// In this LogEntry, ID and Object are always empty. Subject is empty too if the "object" field is set.
 	entry  LogEntry
-	object *objectRef // set for an organisation or a policy
+	object *objectRef // set for an organisation, a policy or the root zone
 }
 
 const (

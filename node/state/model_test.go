@@ -41,7 +41,7 @@ func (r *modelRecord) inForce() *registry.Record {
 	return r.record(r.lineage.RecordSeq)
 }
 
-// nextTime returns the registry time of the next entry, which always rises.
+// nextTime returns the registry time of the next entry, which is always later than that of the previous entry.
 func (m *model) nextTime(now registry.Millis) registry.Millis { return max(now, m.last+1) }
 
 // appendEntry appends a log entry, and returns its time.

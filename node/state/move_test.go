@@ -368,7 +368,7 @@ func TestMoveOfLongHistoryIsPaginated(t *testing.T) {
 	n.transferAndClose(alice, from, to)
 	forked.now = from.now
 
-	// Stage one page. The fork's history cannot continue that page, and the page expires after a day.
+	// Submit only the first page. A page from the fork's history is then refused, and the staged first page expires after a day.
 	n.wantRefused(registry.Unavailable, "a part", errorOf(to.submitOnePage(ArrivalCommand, from.arrivalOf(alice, alice.id))))
 	n.wantRefused(registry.Conflict, "two different versions",
 		errorOf(to.submitOnePage(ArrivalCommand, forked.arrivalOf(&aliceOnFork, alice.id))))

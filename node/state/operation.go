@@ -96,8 +96,8 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 }
 
 // storeOperation writes an operation to a row of its own. It also adds an index row that maps the operation's name (hash) to the
-// operation's seq. It uses addRow, which requires new keys. The keys are new because each operation has a higher seq than the
-// previous one, and is stored here only once.
+// operation's seq. It can use addRow, which requires that the keys do not exist yet, because each operation has a unique seq and
+// is stored here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
@@ -197,8 +197,8 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 	}
 
 	if accepted.Time < rec.lineage.LastMove().Arrived {
-		// The passport has been abroad since this acceptance, and the provider may have withdrawn the acceptance there. Keep only
-		// the count.
+		// The passport has been abroad since this acceptance, and the provider may have withdrawn the acceptance there. Forget
+		// the acceptance, and keep only the number of statements, so that their numbering continues.
 		accepted = &acceptedRow{Count: accepted.Count}
 	}
 	s.Accepted = accepted

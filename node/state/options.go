@@ -13,8 +13,8 @@ import (
 )
 
 // The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache. A larger
-// cache gains little. Within a node's 1 GiB of memory, the cache could hold only a few per cent of the data blocks. Besides, the
-// operating system caches the files in free memory.
+// cache gains little, because within a node's 1 GiB of memory it could still hold only a few per cent of the data blocks, and the
+// operating system already caches the files in free memory.
 const (
 	DefaultCacheBytes    = 128 << 20
 	DefaultMemTableBytes = 16 << 20
@@ -81,8 +81,9 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// The layout of SSTables. A block holds about three passports. Larger blocks compress better, but without cgo each block that a
-// lookup reads is allocated twice on the Go heap: compressed and decompressed. The sizes were measured; see BenchmarkDisk.
+// The layout of SSTables. A block holds about three passports. Larger blocks compress better, but make lookups allocate more:
+// without cgo, each block that is read is allocated twice on the Go heap, compressed and decompressed. The sizes were measured;
+// see BenchmarkDisk.
 const (
 	blockSize      = 4 << 10
 	lastLevelFiles = int64(32 << 20) // kept small, so that scrubbing an erased row rewrites little
@@ -104,7 +105,7 @@ func (o Options) pebble(d *pebbledisk.DiskMonitor) *pebble.Options {
 		ReadOnly:                    o.ReadOnly,
 		ErrorIfNotExists:            o.ReadOnly,
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
-		L0CompactionThreshold:       2 * flushesPerCompaction, // Pebble compacts at half this many sublevels
+		L0CompactionThreshold:       2 * flushesPerCompaction, // doubled, because Pebble compacts at half this many sublevels
 		L0StopWritesThreshold:       64,
 		LBaseMaxBytes:               64 << 20,
 		MaxOpenFiles:                o.OpenFiles,

@@ -90,8 +90,8 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 // After a provider has changed its URL, the first read of a record with a public strand looks that provider up. A private strand
 // must not cause that lookup, because the extra time would reveal the strand.
 //
-// It is enough to count provider lookups, because Store.Record always reads exactly one other row. Each lookup adds an entry to
-// the organisation cache, which is how the test detects it.
+// It is enough to watch for provider lookups, because apart from them Store.Record always reads exactly one row. The test detects
+// a lookup by the entry that it adds to the organisation cache.
 func TestProviderLookupDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {

@@ -81,9 +81,9 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 		return Result{}, c.unreadable(err)
 	}
 
-	// A checkpoint must not share its Raft entry with a seal. When a seal has a large backlog, parts of the log are written to
-	// Pebble before the rest of the Raft entry. After a crash between these writes, the node would replay the entry with a log
-	// that is ahead of the checkpoint. The node would then reject a command that the other nodes accepted.
+	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the Merkle trees to
+	// Pebble before the rest of its Raft entry. After a crash between these writes, the node would replay the entry with a tree
+	// that is larger than the checkpoint, and would reject a checkpoint that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
@@ -250,9 +250,9 @@ func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bo
 		return c, false
 	}
 
-	// The origin ends in the timeline number. The number is omitted only if the registry has certainly never been restored, which
-	// requires a single timeline that began with an empty log. A timeline that began later may follow a restore at cluster
-	// version 1, where restores were not recorded.
+	// The origin ends in the timeline number. The number is omitted only if the registry has certainly never been restored: it
+	// has a single timeline, which began with an empty log. If the log had entries before the first timeline, they were written
+	// at cluster version 1, which does not record restores.
 	suffix := present.Number
 	if len(cur.timelines) == 1 && present.Position == 0 {
 		suffix = 0

@@ -164,7 +164,8 @@ func (rec *record) checkHome(id registry.ID, here registry.Country) error {
 	return err
 }
 
-// checkIssuedIn is checkHome for a record that has not moved.
+// checkIssuedIn returns an error of kind Misdirected unless id was created in the country "here". Unlike checkHome, it ignores
+// moves.
 func checkIssuedIn(id registry.ID, here registry.Country) error {
 	return registry.Home(nil).Check(id, here)
 }

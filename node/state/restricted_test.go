@@ -78,7 +78,7 @@ func TestCurrentPolicyDecidesWhetherKeyIsRestricted(t *testing.T) {
 	_, err := fx.submitPolicy(promoting, daily)
 	fx.wantRefused(registry.Forbidden, err)
 
-	// The same policy must still be applied if a leader of an older release proposes it.
+	// The rejected policy must still be applied if a leader of an older release proposes it.
 	signed, err := promoting.Sign(daily)
 	must(t, err)
 	must(t, fx.propose(Command{Type: PolicyCommand, Bytes: []byte(signed.Compact())})[0].Err)

@@ -19,7 +19,7 @@ import (
 // Disclosures that only a base needs are stored in spaceDisclosure. For each of them, a task in spaceDue drops the disclosure at
 // its expiry. A later policy with a longer window does not by itself change these times.
 
-// The type retention computes when disclosures expire. Each value belongs to one operation that is being applied.
+// The type retention computes when disclosures expire. A new one is created for each operation that is applied.
 type retention struct {
 	a       *applier
 	before  *record                       // the record before the operation

@@ -36,8 +36,8 @@ type scrubRow struct {
 type scrubPass struct {
 	scrubRow
 
-	// The field position holds a key, and all tables before that key have been compacted. After a restart, the next step
-	// recomputes the position from the tables.
+	// The field position is the key up to which the pass has compacted the tables. After a restart, the next step recomputes the
+	// position from the tables.
 	position  []byte
 	compacted float64 // the fraction of table bytes that precede "position"
 }

@@ -99,9 +99,9 @@ func newestWrite(levels [][]pebble.SSTableInfo) (newest uint64) {
 
 func keyAfter(key []byte) []byte { return append(bytes.Clone(key), 0) }
 
-// compactRange compacts the tables that overlap a range, level by level. For a single key, each compaction reads one table, plus
-// the overlapping tables in the next level. Pebble splits its tables so that the overlapping tables total about ten times the
-// size of the first table.
+// compactRange compacts the tables that overlap a range, level by level. If the range is a single key, each compaction is small:
+// it reads one table, plus the tables that overlap it in the next level. Pebble splits its tables so that these overlapping
+// tables total about ten times the size of that one table.
 func (s *Store) compactRange(ctx context.Context, start, end []byte) error {
 	s.scrub.events.counting.Store(true)
 	defer s.scrub.events.counting.Store(false)

@@ -16,8 +16,8 @@ import (
 // This file verifies the signatures in the Raft entries that this node did not propose.
 //
 // From versionWithSignatures on, the result decides what ApplyBatch writes, so all nodes must reach the same result. The
-// verification therefore depends only on the command's bytes and on the record that the command pins. testdata/signatures.json
-// has the edge cases.
+// verification therefore depends only on the command's bytes and on the record version that the command names in its Pins field.
+// testdata/signatures.json has the edge cases.
 
 // receivedObject is the signed object of a command that this node has decoded.
 type receivedObject struct {
@@ -118,7 +118,8 @@ func receive(r reader, c *Command) *receivedObject {
 	return o
 }
 
-// parseEnvelope returns the JWS of an object without interpreting its payload. Disclosures are signed through their digests.
+// parseEnvelope returns the JWS of an object without interpreting its payload. The signature covers the attached disclosures only
+// through their digests, so parseEnvelope also checks that the payload contains each digest.
 func parseEnvelope(raw []byte) (jws.Message, error) {
 	parts := bytes.Split(bytes.TrimSuffix(raw, []byte("~")), []byte("~"))
 	message, err := jws.Parse(parts[0], registry.MaxOperation)
@@ -177,7 +178,8 @@ func (o *receivedObject) verify(key jws.Multikey) {
 	o.signature = err
 }
 
-// checkSignature reports whether the current command has a bad signature. The caller has checked the command's pins.
+// checkSignature reports whether the current command has a bad signature. The caller has already checked that the records in
+// c.Pins are unchanged.
 func (a *applier) checkSignature(c *Command) (bad bool, err error) {
 	o := c.received
 	if o == nil { // either this node proposed the command, or the command carries no signed object

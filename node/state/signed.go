@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file has the path that all signed objects share: parse, load the signer's record, validate, apply. Validation
-// runs twice with the same code: on the leader before the proposal (Store.ValidateAndBuildProposal), and on every node in ApplyBatch.
+// This file has the steps that all signed objects go through: parse, load the signer's record, validate, apply. Validation runs
+// twice with the same code: on the leader before the proposal (Store.ValidateAndBuildProposal), and on every node in ApplyBatch.
 
 // signedCommand completes the spec of a command that carries a signed object.
 //
@@ -80,8 +80,9 @@ type inputs struct {
 	issuer *record
 
 	// The field proposing is true in Store.ValidateAndBuildProposal, and false in ApplyBatch. Some checks run only if it is true,
-	// such as the checks of names and of the signature. ApplyBatch checks signatures separately (signatures.go). The leader pins
-	// the issuer's record, so the command is rejected if that record changes before the command is applied.
+	// such as the checks of names and of the signature. ApplyBatch checks signatures separately (signatures.go). The leader saves
+	// the head of the issuer's record in Command.Pins, so the command is rejected if that record changes before the command is
+	// applied.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing
 	timelineNumber uint64    // the current Timeline.Number; set only when proposing
@@ -160,7 +161,7 @@ func loadIssuer(r reader, o registry.Signed) (*record, error) {
 	return loadRecord(r, id)
 }
 
-// checkPinned checks that the leader has pinned the record that contains the signing key of o.
+// checkPinned checks that c.Pins names the record that contains the signing key of o.
 func checkPinned(o registry.Signed, c *Command) error {
 	if id := issuerOf(o); id != "" && (len(c.Pins) != 1 || c.Pins[0].ID != id) {
 		return errors.New("internal error: the Raft command does not say which version of the signer's record was used to " +

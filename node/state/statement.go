@@ -29,8 +29,8 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 }
 
 // addStatement stores an accepted statement under the given key, and appends its log entry e. It also stores the result, so that
-// knownStatement can return it. The key must not exist yet. Callers make the key unique by including the statement's number in
-// it.
+// knownStatement can return it. The key must not exist yet. Each caller ensures this by including the statement's number in the
+// key.
 func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entrySpec) (Result, error) {
 	e.message = s.Message()
 	position, now := a.appendEntry(e)

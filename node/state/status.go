@@ -57,8 +57,8 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }
 
-// checkRestrictedStatus rejects an irreversible decision that a restricted key has signed. Only the leader enforces this rule.
-// ApplyBatch does not, because all releases must reach the same result when they apply an entry.
+// checkRestrictedStatus rejects a revocation or a raised epoch, both irreversible, if a restricted key has signed it. Only the
+// leader enforces this rule. ApplyBatch does not, because it must reach the same result as older releases, which lack the rule.
 func checkRestrictedStatus(policy *registry.Policy, st *registry.StatusStatement, present registry.Accreditation) error {
 	switch {
 	case !policy.Restricts(st.Signer):

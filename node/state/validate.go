@@ -78,8 +78,9 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyOperation(valid) }}, err
 }
 
-// checkRevoked rejects an operation that gives a revoked organisation a new identity. Nobody will check that identity, so it
-// could only mislead. A recovery is exempt if it restores the identity that the organisation had before the undone operations.
+// checkRevoked rejects an operation that gives a revoked organisation a new identity. The operator never reviews a revoked
+// organisation again, so the new identity could only mislead. A recovery is exempt if it restores the identity that the
+// organisation had before the undone operations.
 func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
 	org := valid.before
 	if org == nil || org.OrgStatus == nil || org.OrgStatus.Status != registry.OrgRevoked {

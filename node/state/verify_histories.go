@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file verifies stored histories with the same verifier that clients use. Followers and restores trust the signatures that
-// the leader has checked, so nothing else on a node would find a bad signature. The check is not part of VerifyContent, because
-// an error from VerifyContent indicates a damaged disk.
+// This file verifies stored histories with the same verifier that clients use. Stored histories can contain bad signatures: below
+// versionWithSignatures a node applies badly signed commands, and a restore trusts the stored signatures. The check is not part
+// of VerifyContent, because an error from VerifyContent indicates a damaged disk.
 
 const (
 	recordsPerRead = 128
@@ -197,8 +197,8 @@ func (c *historyChecker) count(ctx context.Context, rec *record) error {
 
 // verifyRecord verifies a record's history, and the last statement about each of its strands, private ones included.
 func (c *historyChecker) verifyRecord(ctx context.Context, rec *record) error {
-	// Load the providers first. If their proofs were newer than the record's bundle, the verifier would mistake the older bundle
-	// for a rollback.
+	// Verify the providers before building the record's bundle. Otherwise their proofs could be newer than that bundle, and the
+	// verifier would mistake the bundle for a rollback.
 	var strands []registry.Disclosure
 	for i := range rec.Strands {
 		d := rec.Strands[i].disclosure()

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The cluster version fixes every rule that determines what ApplyBatch writes, and everything that a command may contain.
+// The cluster version determines exactly what ApplyBatch writes, and what a command may contain.
 //
 // A release that changes a rule keeps the old rule for lower versions. During a rolling upgrade, old and new nodes therefore
 // write the same rows, until an operator raises the cluster version with "dcann cluster upgrade". A new registry starts at the

@@ -93,9 +93,9 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
-	// Skip the reads below if no use can be accredited. Only an active organisation has accredited uses, and they are a subset of
-	// the uses that its current version declares. The reads can therefore also be skipped if the requested version is the current
-	// one and declares no uses. An older version says nothing about the current uses.
+	// Skip the reads below if no use can be accredited: the organisation is not active, or its current version declares no uses.
+	// The second condition is tested only if row is the current version, because an older version says nothing about the current
+	// uses.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {

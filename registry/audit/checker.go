@@ -40,7 +40,7 @@ type Checker struct {
 
 	offered map[[32]byte]proof.Entry // policies passed to Learn, by commitment
 	policy  []proof.Entry            // the policy that set c.window, if any
-	learned int                      // number of policy leaves, counted up to the newest one whose contents are known
+	learned int                      // 1 + the index in at.Policies of the newest policy whose contents are known, or 0
 	window  time.Duration            // the recovery window, which no later policy may shorten
 }
 
@@ -150,8 +150,8 @@ func (c *Checker) End() error {
 	return nil
 }
 
-// addSeal checks a seal's timeline number. A log may begin with seals of earlier timelines only if its origin contains a timeline
-// number.
+// addSeal checks a seal's timeline number. From one seal to the next, the number may only rise, and only up to the number in the
+// log's origin. If the origin has no number, all seals must therefore belong to one timeline.
 func (c *Checker) addSeal(l merkle.Leaf) error {
 	_, timeline, _ := l.AsSeal()
 	_, before, hasSeal := c.at.Seal.AsSeal()

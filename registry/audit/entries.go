@@ -32,7 +32,7 @@ func (c *Checker) addEntry(l merkle.Leaf, subjects Subjects) error {
 	case n.class == policy:
 		c.addPolicy(l)
 		err = n.advanceSeq(l)
-	case n.early && l.Seq() <= opening.Count: // cluster version 1 could lose a strand's sequence number
+	case n.early && l.Seq() <= opening.Count: // allowed, because cluster version 1 could restart a strand's numbering
 	default:
 		err = n.advanceSeq(l)
 	}

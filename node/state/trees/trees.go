@@ -115,7 +115,7 @@ func (t Trees) AppendAndSeal(r pebble.Reader, b *pebble.Batch, leaves []merkle.L
 	return next, seal, next.save(b)
 }
 
-// add updates the map and appends leaves to the log. The argument "size" is the first log size at which the new map applies.
+// add updates the map and appends leaves to the log. The new map is valid from the log size given in "size" onwards.
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
 	bySubject := sortedBySubject(leaves)
 	rows, err := prefetch(r, t.Map, bySubject)
