@@ -21,8 +21,8 @@ type CosigningRound struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
 	began      time.Time
-	awaited    map[string]bool // witnesses that were fast last time, and have not responded yet
-	// The map "working" says, for each witness, how long to wait for its part in the second quorum. The time is measured from the
+	awaited    map[string]bool // witnesses that have not responded yet, and were fast enough last time (see stragglerWait)
+	// The map "working" holds how long the second quorum waits for each witness to respond. The timeout is measured from the
 	// round's start, and is 0 for a witness that is down.
 	working map[string]time.Duration
 	answers chan cosignature

@@ -55,7 +55,7 @@ type WitnessClient struct {
 	work      sync.WaitGroup
 	endRound  func() // stops the retries for the previous checkpoint
 
-	ahead atomic.Pointer[proof.Checkpoint] // a witness's signed checkpoint that this log lacks
+	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint that a witness presented, and that this log lacked
 
 	mu         sync.Mutex
 	objections []Objection
@@ -66,7 +66,7 @@ type WitnessClient struct {
 // witnessState is this node's record of one witness.
 type witnessState struct {
 	prompt              atomic.Bool               // the witness cosigned the last request within stragglerWait
-	secondQuorumTimeout atomic.Int64              // holds a time.Duration, or 0 unless the last request succeeded
+	secondQuorumTimeout atomic.Int64              // a time.Duration (see secondQuorumWait); 0 unless the last request succeeded
 	pauseEnd            atomic.Pointer[time.Time] // end of the witness's Retry-After pause
 
 	lock chan struct{} // held during requests to the witness; guards the fields below
@@ -292,7 +292,7 @@ func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c pro
 	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
 		return false
 	}
-	// An auditor also rejects requests with this status for harmless reasons, such as clock skew. The refusal is therefore not an
+	// An auditor also returns an Unverifiable error for harmless reasons, such as clock skew. The refusal is therefore not an
 	// objection if the witness is known to follow this log's history.
 	if old == 0 || ws.states[w.Name].ours {
 		return false
@@ -347,8 +347,8 @@ func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// CosignatureStatusByWitness maps each witness's name to whether that witness has cosigned c in time. A signed checkpoint carries no time, so the
-// caller must set c.Time. The correct value is the timestamp of c's last leaf, which is a seal.
+// CosignatureStatusByWitness maps each witness's name to whether that witness has cosigned c within proof.MaxSkew of c.Time. A
+// signed checkpoint carries no time, so the caller must set c.Time to the timestamp of c's last leaf, which is a seal.
 func CosignatureStatusByWitness(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {

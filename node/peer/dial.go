@@ -27,8 +27,8 @@ const callIdleTimeout = 90 * time.Second
 // maxAnswerHeader is the maximum size of a response's HTTP header, in bytes.
 const maxAnswerHeader = 64 << 10
 
-// dial connects to the named node at hostport, and verifies that node's name. If an owner is given, closing that owner also
-// closes the connection. Every error names the node and the address.
+// dial connects to the named node at hostport, and verifies that node's name. If owner is not nil, closing that layer also closes
+// the connection. Every error names the node and the address.
 func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
 	conn, err := m.connect(ctx, name, hostport, k, owner)
 	if err != nil {
@@ -50,8 +50,8 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 	}
 
 	// Record the peer's address before the handshake. A node reserves handshake slots for its members' addresses, so that a flood
-	// of unauthenticated connections cannot lock members out. If both nodes are flooded, every handshake may fail. Recording the
-	// address only after a successful handshake would then be too late.
+	// of unauthenticated connections cannot lock members out. If both nodes are flooded, every handshake can fail until an
+	// address is recorded, so the recording must not depend on a successful handshake.
 	m.noteMember(l, name)
 
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.

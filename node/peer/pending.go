@@ -76,8 +76,8 @@ func (s *pendingConns) add(l *link) (evicted *link) {
 	return evicted
 }
 
-// evictionOrder orders connections so that those whose group has the most members come first. Each connection is in several
-// nested groups, and the outermost ones are compared first.
+// evictionOrder sorts the connections of larger groups first. Each connection is in three nested groups, whose sizes are compared
+// from the outermost to the innermost.
 func evictionOrder(a, b *link) int {
 	for i := range a.groups {
 		if more := *b.groups[i] - *a.groups[i]; more != 0 {

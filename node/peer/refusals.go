@@ -42,7 +42,7 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	}
 }
 
-// outsiderGrace applies to a non-member that has a valid certificate. Its calls are logged at INFO for this long, and then as
+// outsiderGrace is how long the rejected calls of a non-member with a valid certificate are logged at INFO. Later ones are
 // warnings. Such calls are normal from a new node that has not joined yet, and from a removed node that is still running.
 const outsiderGrace = 10 * time.Minute
 
@@ -51,8 +51,8 @@ type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Refusing such a node's Raft
-// connections is routine only if the node was just removed. A removed node keeps starting elections until it learns of its
+// refuseOutsider returns the error for a node that has a valid certificate but is not a member. A rejected Raft connection is a
+// routineRefusal only if the node was just removed, because a removed node keeps starting elections until it learns of its
 // removal.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)

@@ -64,7 +64,7 @@ func (d *ClusterDir) logKey() (string, error) {
 // publishedTrust returns the trust file that the operator publishes, or nil if the registry signs no log.
 func (d *ClusterDir) publishedTrust() []byte {
 	if policy, set := d.extras.settings["policy"]; set && policy == "" {
-		return nil // the registry will be restored from a backup, so its origin is unknown
+		return nil // the registry will be restored from a backup, so its log's origin is not known yet
 	}
 	key, err := d.logKey()
 	if text := d.extras.files["witnesses"]; err != nil || text != nil {

@@ -22,7 +22,7 @@ var serverSettings string
 
 const (
 	settingsDir = "etc/dcann/"
-	// backupFlags is the file that the backup timers read. Earlier releases kept the age public key in it.
+	// backupFlags is the file with the flags for the backup timers. Earlier releases kept the age public key in this file.
 	backupFlags = settingsDir + "backup.env"
 )
 

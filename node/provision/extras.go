@@ -149,7 +149,7 @@ func (x *extras) inherit(env Dependencies, members []member) {
 			case isTaken:
 			case fields[name].HasOption("path"):
 				x.take(m, name, fields[name].Value.String())
-			case name == "zone": // a directory may be relative to the member's file
+			case name == "zone": // use the parsed value, since a raw path may be relative to the member's settings file
 				x.settings[name] = strings.Join(m.config.Zone, ",")
 			default:
 				x.settings[name] = values[name]

@@ -76,8 +76,8 @@ func replaceFile(path string, content []byte, mode fs.FileMode) (err error) {
 	return durable.Rename(written, path)
 }
 
-// keepAccess gives the file at path the old file's owner and group. It also copies the old file's permissions, but only those
-// that mode allows, and the group's permission to read.
+// keepAccess gives the file at path the old file's owner, group and permissions. It clears every permission bit that is not in
+// mode, except the group's read permission.
 func keepAccess(path string, old fs.FileInfo, mode fs.FileMode) error {
 	const groupRead = 0o040
 	if err := os.Chmod(path, old.Mode().Perm()&(mode|groupRead)); err != nil {

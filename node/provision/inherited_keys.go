@@ -37,9 +37,8 @@ func (d *ClusterDir) inheritedKeys(added []Node, options NodeOptions) (settings 
 	return settings
 }
 
-// checkInheritedKeys returns an error if the listed voters have different keys in any of the given settings. If any other member
-// has a different key, checkInheritedKeys ignores that key. It still prints a warning, because the list of voters may be
-// outdated.
+// checkInheritedKeys returns an error if the listed voters have different keys in any of the given settings. A different key in
+// an unlisted member is ignored, but causes a warning because the list of voters may be outdated.
 func checkInheritedKeys(env Dependencies, voters, members []member, settings []string) error {
 	for _, setting := range settings {
 		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(env, setting) != "" })

@@ -57,7 +57,8 @@ func RenderSettingsWithVoters(
 		return nil, false, err
 	}
 
-	// A node that joined after the founding has a node-address setting, which would override its new entry in the list.
+	// A node that joined after the bootstrap has a node-address setting, which overrides the node's address in the voter list. If
+	// the listed address changes, update that setting too.
 	address := addressIn(voters, before.Name)
 	if listed && before.NodeAddress != "" && address != before.NodeAddress && address != addressIn(before.Nodes, before.Name) {
 		text, err = deps.ReplaceSetting(text, path, "node-address", []string{fmt.Sprintf("node-address: %q", address)})

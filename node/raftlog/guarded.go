@@ -38,7 +38,7 @@ type GuardedLog struct {
 func (l *Log) AsGuardedLog(node OwnerNode) *GuardedLog { return &GuardedLog{Log: l, node: node} }
 
 // GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and ends the calling goroutine, because Raft
-// would panic on a returned error. stable.Set does the same.
+// would panic on a returned error. stable.Set handles a fatal write error in the same way.
 func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 	err := g.Log.GetLog(index, into)
 	if err == nil {
@@ -81,7 +81,7 @@ func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	case g.awaitsReplacements:
 		g.stopNode(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
 			"and cannot write their replacements: %w", err))
-	case !isFull(err) && !errors.Is(err, boltlog.ErrBadChecksum): // an entry corrupted in transit is rejected before any write
+	case !isFull(err) && !errors.Is(err, boltlog.ErrBadChecksum): // a bad checksum is detected before anything is written
 		g.stopNode(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
 	return err

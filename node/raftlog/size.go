@@ -22,8 +22,8 @@ type sample struct {
 	bytes int64
 }
 
-// sampleEvery is the distance between two samples, in bytes. The log is truncated only at samples, so it may end up this much
-// below its size limit.
+// sampleEvery is the distance between two samples, in bytes. The log is truncated only at a sample's index, so a truncated log
+// may be up to sampleEvery bytes smaller than its size limit.
 const sampleEvery = 256 << 10
 
 // The method start resets the estimate for a log that holds the entries first..last. The size argument is the file's size in

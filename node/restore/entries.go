@@ -133,8 +133,8 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	return diskError(q.tape.record(entries, results))
 }
 
-// prepareTape starts recording entries before the first command that may have to be omitted, in case the state must be rolled
-// back. It discards a large recording once a checkpoint has proved every such command in the recording.
+// prepareTape starts a tape (a recording of entries) before the first command that may have to be omitted, so that the state can
+// be rolled back. It discards a large tape once a checkpoint has proved every such command on that tape.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

@@ -46,8 +46,9 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Entry times are not monotonic, so a preceding entry may have the same time as this entry, or a later one. In that case,
-		// any --until value that excludes this entry also excludes the preceding entry.
+		// Compute the latest --until value that excludes this entry. Entry times are not monotonic: a preceding entry may have
+		// the same time or a later one. In that case, any --until value that excludes this entry also excludes the preceding
+		// entry.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

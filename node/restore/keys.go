@@ -35,7 +35,7 @@ func KeySourceFromLogKeys(verifierKeys []string) TrustedKeySource {
 }
 
 // KeySourceFromPolicy returns a TrustedKeySource for the checkpoint keys in the registry's first policy. The source also returns
-// the keys of later policies in the restored state, as far as a chain of valid signatures leads from the first policy. The chain
+// the keys of each later policy in the restored state, if a chain of valid signatures links that policy to the first. The chain
 // stops at a new operator's policy, which only the root zone can authenticate.
 func KeySourceFromPolicy(firstPolicy *registry.Policy) TrustedKeySource {
 	return func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error) {

@@ -22,7 +22,7 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 		return nil
 	}
 	stored := r.ListExtraFilesInBackupDir(ctx, listed)
-	if r.File != "" && r.BackupDir == backups.ParentLocation(r.File) { // ListExtraFilesInBackupDir skips that directory
+	if r.File != "" && r.BackupDir == backups.ParentLocation(r.File) { // ListExtraFilesInBackupDir skips the backup's directory
 		stored = r.listBeside(ctx)
 	}
 

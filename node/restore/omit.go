@@ -117,8 +117,8 @@ func (o *omitter) diverge(index uint64) error {
 		return err
 	}
 
-	// The shared history always includes the last checkpoint. That holds even if the checkpoint's seal is earlier in the same
-	// entry as the omitted command.
+	// The prefix that both timelines share always includes the last checkpoint. NextLogPosition may be too low for that: the
+	// checkpoint's seal may be in the same Raft entry as the omitted command, and that entry is not applied yet.
 	position := max(o.store.NextLogPosition(), uint64(o.entries.evidence.lastCheckpoint().Size))
 	o.store.SharedPrefix = &fsm.HistoryPrefix{Position: position, Index: index - 1}
 	return nil

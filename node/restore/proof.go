@@ -32,8 +32,8 @@ type TrustConfig struct {
 	// IsTestRestore is set for a test restore, which accepts an unknown checkpoint key unless HasKey is set.
 	IsTestRestore bool
 
-	// Unverified makes the restore accept an unknown key, a missing checkpoint, a future time, and writes that only a checkpoint
-	// can prove.
+	// Unverified makes the restore accept an unknown checkpoint key, files without a checkpoint, and entries dated in the future.
+	// The restore then also keeps the writes that it would omit because no checkpoint proves them.
 	Unverified bool
 }
 
@@ -83,7 +83,8 @@ type signer struct {
 	before registry.Millis
 }
 
-// A finding is a suspect command, which a restore accepts only if a checkpoint covers it.
+// A finding is a suspect command: it has an invalid signature, or its entry is dated in the future. A restore accepts it only if
+// a checkpoint covers it.
 type finding struct {
 	entry *fileEntry
 	what  string

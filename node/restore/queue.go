@@ -22,8 +22,9 @@ func newBackupQueue(env backups.Env, plan backups.RestorePlan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
-// The method head returns the next backup to try, with its substitutes. A backup may be postponed in favour of a substitute, but
-// only once. When a postponed backup's turn comes again, it is returned without substitutes.
+// The method head returns the next backup to try, with its substitutes attached. If the backup's download keeps failing, the
+// backup is postponed and a substitute is tried first. A backup is postponed only once, so on its second turn head attaches no
+// substitutes.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
@@ -77,7 +78,7 @@ func (q *backupQueue) replaceHead(failure error) error {
 }
 
 // replaceChanges handles a replay that failed after the given Raft index. If other files hold the same entries as the failed
-// change file, the failed file is dropped. If not, the queue switches to a backup with a higher index.
+// change file, the failed file is dropped. If not, the queue switches to a later backup, which ends after that index.
 func (q *backupQueue) replaceChanges(index uint64, failure error) error {
 	head := q.waiting[0]
 

@@ -194,7 +194,7 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 }
 
 // The method advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost. It never
-// suggests discarding them if the cause is a full disk, a missing key or a later timeline.
+// suggests that for a full disk or a missing decryption key, or if some files may belong to a later timeline.
 func (r *replayer) advise(err error) error {
 	until := wire.Time(r.latest)
 	if refused, ok := errors.AsType[*fileError](err); ok {

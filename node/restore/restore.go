@@ -73,7 +73,7 @@ func (r *Restore) plan(ctx context.Context) (backups.RestorePlan, error) {
 	}
 
 	given := plan.Timeline
-	given.Index = max(given.Index, plan.Backups[0].Index) // a stale backup's name has no index
+	given.Index = max(given.Index, plan.Backups[0].Index) // plan.Timeline uses file names; a stale backup's name has no index
 	if err := r.checkBackupDir(ctx, given, plan.Catalog); err != nil {
 		return plan, err
 	}
@@ -94,8 +94,8 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.RestorePla
 			continue
 		}
 
-		// This backup is not essential if its node later wrote change files, because the names of those files show how far the
-		// node got.
+		// The restore can continue without this header if the backup's node later wrote change files, because the names of those
+		// files show which Raft index the node reached.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})

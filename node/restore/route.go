@@ -45,8 +45,8 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 	}
 }
 
-// The method cost ranks change files: the lowest cost is best. The criteria, in order of importance, are that the file was not
-// postponed, that it is encrypted, and that no file from the same node has failed.
+// The method cost ranks change files: the lowest cost is best. In order of importance, a file is penalised if it was postponed
+// after a failing download, if it is not encrypted, and if any file from the same node has failed.
 func (r *replayer) cost(f backups.ChangeFile) (cost int) {
 	if len(r.postponed) > 0 && r.postponed[f.Path()] {
 		cost += 4
@@ -69,8 +69,9 @@ func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	return backups.FilesOf(step[1:])
 }
 
-// applySteps applies the preferred change file of each step, which is the step's first file. If that file fails verification,
-// applySteps returns the step with the error. The argument "first" is the backup's Raft index.
+// applySteps applies the first change file of each step. A step lists the alternative files for one point of the replay, best
+// first. If a file fails verification, applySteps returns its step and the error. The argument "first" is the backup's Raft
+// index.
 func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backups.ChangeFile) (failed []backups.ChangeFile, _ error) {
 	var chosen []backups.File
 	last := first

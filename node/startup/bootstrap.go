@@ -23,8 +23,8 @@ import (
 // hello, a call that returns the peer's status. HelloReply.HasRun shows whether the peer belongs to a cluster that has run.
 
 // PeerPollInterval is the longest interval at which a waiting node polls its peers. A node without data polls at least every
-// quarter of HeartbeatTimeout. If a founding member polled too late, the others would already have elected a leader, which would
-// demote the late member to a non-voter.
+// quarter of HeartbeatTimeout, so that all founding members bootstrap before the first election. Otherwise the elected leader
+// would demote a late member to a non-voter.
 const PeerPollInterval = 300 * time.Millisecond
 
 // bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take part in Raft at
@@ -275,8 +275,8 @@ func (b *startup) lostMajority(replies []PollResult) (names []string) {
 // bootstrap writes the first log entry, if both log and state are empty. The entry is a configuration with the given servers as
 // voters. Unlike raft.BootstrapCluster, bootstrap can be repeated after a crash between its steps.
 //
-// A node that bootstraps alone then jumps to a random, high term, in case it ever bootstraps a second cluster. It would do so if
-// other nodes joined its cluster, and it lost its data while those nodes were down. Raft assumes that entries with the same index
+// A node that bootstraps alone then jumps to a random, high term, in case it ever bootstraps a second cluster. That can happen
+// if other nodes join its cluster, and it then loses its data while they are down. Raft assumes that entries with the same index
 // and term are equal, so the two clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.AppliedIndexAndTerm()

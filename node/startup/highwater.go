@@ -30,8 +30,8 @@ func (r HighWaterMark) Before(other HighWaterMark) bool {
 // HighWaterMarks records the high-water mark of each member, so that the peers notice when a member restarts with an older
 // copy of its data.
 //
-// The leader collects the marks from the members' reports, and returns all of them in each reply. Each node keeps them
-// in a small file, because all nodes may restart at the same time. Safe for concurrent use.
+// The leader collects the marks from the members' reports, and returns all marks in each reply. Each node saves the marks in a
+// small file, so that they survive a simultaneous restart of all nodes. Safe for concurrent use.
 type HighWaterMarks struct {
 	path string
 

@@ -44,8 +44,9 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 }
 
 // highestTerm returns the highest term among the peers that were restored from the same backup. Each restore picks a random term,
-// but all nodes must start in the same one. In hashicorp/raft, a leader that sees a higher term steps down without adopting that
-// term. A distant voter with the highest term could therefore depose every leader, if its votes always arrived too late.
+// but all nodes must start in the same term. In hashicorp/raft, a leader that sees a higher term steps down without adopting it.
+// If a distant voter had the highest term, its votes might always arrive after the election. No leader would then adopt that
+// term, and the voter would depose every leader.
 func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {

@@ -89,7 +89,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 	}
 
 	next, err := last.Check(acc, env)
-	// Only the strand's provider gets past last.Check, so the errors below cannot reveal a private strand to anyone else.
+	// last.Check rejects every signer but the strand's provider, so the errors below cannot reveal a private strand to anyone
+	// else.
 	if err == nil && in.proposing {
 		err = checkAcceptanceLimits(in, acc, provider, passport, strand)
 	}
@@ -108,7 +109,7 @@ func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, st
 		return res, err
 	}
 
-	if strand.public() { // readers must not be able to observe a change to a private strand
+	if strand.public() { // for a private strand, a new position or an invalidated cache would reveal the change to readers
 		passport.Position = res.Position
 		a.markChanged(passport.ref)
 	}

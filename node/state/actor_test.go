@@ -83,7 +83,7 @@ func (a *actor) send(p *person, op *registry.Operation) {
 	if checked {
 		r, err = a.submitOp(op)
 		if known || want != nil {
-			r.Err = err // no Raft entry was applied, so no sweep ran
+			r.Err = err // a duplicate or a rejected operation is not proposed, so no sweep ran
 		} else {
 			a.m.sweep(at)
 		}

@@ -85,7 +85,7 @@ func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known 
 	}
 
 	switch {
-	case rec == nil && c.ID.Country() == in.policy.Country: // a later create operation would collide with the staged rows
+	case rec == nil && c.ID.Country() == in.policy.Country: // a later create of this ID would collide with the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
 	case rec == nil: // the passport has never been in this registry
@@ -343,7 +343,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		next = awayRow{} // the passport resides here from now on, so cancel the purge of its staged rows
+		next = awayRow{} // the passport resides here from now on; a zero awayRow cancels the purge of its staged rows
 	}
 
 	of, _ := refOf(c.ID)
@@ -458,7 +458,7 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 		}
 		if acc := parsed.statements[i]; acc != nil {
 			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: 1}
-			if s.Accepted != nil { // continue the numbering where it stopped when the passport left
+			if s.Accepted != nil { // the strand has statements from an earlier stay, so continue their numbering
 				next.Count += s.Accepted.Count
 			}
 			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {

@@ -116,7 +116,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 		bundle:    &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal},
 	}
 
-	// The stored row ends in the text of the newest checkpoint. Check that pub is still that checkpoint.
+	// The snapshot's checkpoint row ends in the signed note of the newest checkpoint. Check that this note is still pub's.
 	var row checkpointRow
 	if err := mustRead(p, checkpointKey(pub.Epoch), &row); err != nil {
 		return nil, err
@@ -168,7 +168,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	switch {
 	case err != nil:
 		return err
-	case opening.Count == 0 && q.From == 0: // if the record belongs to this country, the map proves its absence
+	case opening.Count == 0 && q.From == 0: // the map proves the record's absence, but only for an ID that this country issues
 		return checkIssuedIn(id, p.country)
 	case opening.Count == 0:
 		if err := checkIssuedIn(id, p.country); err != nil {
@@ -202,7 +202,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 			return err
 		}
 	}
-	return p.contents(rec, opening.Count-1, opening, q) // each leaf of a passport is an operation
+	return p.contents(rec, opening.Count-1, opening, q) // a passport has one leaf per operation, so its last seq is Count-1
 }
 
 // The method contents adds the parts of the bundle that follow the history: the requested version and the strands. The seq
@@ -316,8 +316,8 @@ func (p *prover) add(e proof.Entry) {
 // The method strands adds the strands of record version seq to the bundle, with their providers. It includes the public strands,
 // and the strands whose disclosures the client has sent in the argument "known".
 func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
-	// Fast path: seq is the current version, no disclosures of older versions are stored (rec.Kept), and the client has sent
-	// none. The record's row then holds all strands, in the right order.
+	// Fast path: seq is the current version, no disclosures of older versions are stored (rec.Kept), and the client has sent no
+	// disclosures. The record's row then holds all strands, in the right order.
 	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 {
 		for i := range rec.Strands {
 			if s := &rec.Strands[i]; s.public() {

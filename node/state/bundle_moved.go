@@ -22,7 +22,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 
 	// Find the last step that the seal covers.
 	var last registry.Step
-	var stepsAnywhere, stepsHere uint64 // both counts go up to and include the last step that the seal covers
+	var stepsAnywhere, stepsHere uint64 // the steps up to and including "last": in all countries, and in this one
 	for step := range l.Steps() {
 		last = step
 		stepsAnywhere++

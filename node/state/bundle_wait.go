@@ -6,9 +6,9 @@ import (
 )
 
 // PublishedSizeNeededForBundle returns the size that the published log must reach before BuildBundle reflects every write that
-// this node has applied. It considers only the log entries that the bundle depends on. These are the entries of the policy and of
-// the record. For each strand in the bundle, they also include the entries of its acceptance and of its local provider. A private
-// strand is considered only if q discloses it, because the wait for publication would reveal that the strand has changed.
+// this node has applied. It considers only the log entries that the bundle depends on: those of the policy, of the record, and of
+// each strand's acceptance and local provider. A private strand is considered only if q discloses it. Otherwise the time that a
+// client waits for publication would reveal that the private strand has changed.
 func (l Log) PublishedSizeNeededForBundle(id registry.ID, q proof.Query) (uint64, error) {
 	snap := l.s.snapshot()
 	defer snap.close()

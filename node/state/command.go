@@ -24,7 +24,8 @@ type commandSpec struct {
 
 	typ   string // the typ header of the object's JWS
 	parse func([]byte) (registry.Signed, error)
-	// The replay function parses a committed object. If this field is set, ApplyBatch verifies the object's signature.
+	// The replay function parses the object of a committed command. ApplyBatch verifies a command's signature only if replay is
+	// set.
 	replay   func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 

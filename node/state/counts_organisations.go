@@ -31,7 +31,7 @@ type organisationCounter struct {
 
 	// Store.counting guards the rest.
 	queue   []ref                   // organisations that are still to be read
-	status  map[ref]string          // each organisation's key in c.totals; nil until c.list has run
+	status  map[ref]string          // the status under which each organisation is counted in totals; nil until list has run
 	totals  map[string]int64        // see RecordCounts.Organisations
 	waiting map[ref]registry.Millis // for each undecided application, the time when it was made
 }

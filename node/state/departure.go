@@ -154,7 +154,8 @@ type departure struct {
 }
 
 // loadClosed returns the closed passport that c names, and the command's result. The result is marked as a duplicate if the
-// passport is already purged, or its purge is scheduled. c.Seq may still be 0, because the leader fills it in from this result.
+// passport is already purged, or its purge is scheduled. If c.Seq is 0, it is not checked: the leader calls loadClosed first, and
+// then sets c.Seq from the result.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {

@@ -160,7 +160,7 @@ func TestResultIncludesRaftIndex(t *testing.T) {
 	}
 
 	update := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
-	// Advance the time, so that the "late" operation differs from "update". Both follow the same head.
+	// Advance the time, so that the "late" operation differs from "update". Both extend the same previous operation.
 	fx.now += 1000
 	late := fx.signOp(p, registry.Update, firstKey, noUndo, p.record())
 	fx.mustApply(p, update)

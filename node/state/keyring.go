@@ -19,10 +19,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil allows most signature checks to be skipped. Only statements that were stored up to this time must be rechecked
-	// against the keyring, because later statements were already checked against the current keys. If the provider ever had a key
-	// stolen or an operation undone, recheckUntil is the time of the provider's newest operation. If neither has happened, it is
-	// 0.
+	// recheckUntil lets validAcceptance skip most signature checks. It is the time of the provider's newest operation if the
+	// provider ever had a key stolen or an operation undone, and otherwise 0. Only statements stored up to this time must be
+	// rechecked against the keyring. Later statements were checked against the current keys when they were stored.
 	recheckUntil registry.Millis
 }
 
@@ -130,8 +129,8 @@ func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged)
 		return false, err
 	}
 
-	// Below this cluster version, some nodes may run a release that never rechecks an imported statement. The statement must
-	// therefore be valid under the provider's current record, or it is not imported.
+	// Below cluster version 7, some nodes may run a release that never rechecks an imported statement. The statement is therefore
+	// imported only if it is valid under the provider's current record.
 	if in.counters.ClusterVersion < versionWithGrants {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)
