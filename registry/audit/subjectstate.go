@@ -6,8 +6,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// SubjectState is the state that the rules need for a subject, in addition to its map entry (merkle.Opening). No Merkle hash
-// covers it.
+// SubjectState holds what an auditor needs to validate a subject's next leaf, in addition to the subject's map entry
+// (merkle.Opening). No Merkle hash covers this state.
 type SubjectState struct {
 	changed int64  // registry time of a record's last operation
 	next    uint32 // expected seq of a record's next operation, or of any other subject's next leaf

@@ -88,8 +88,8 @@ func isNodeFailure(err error) bool {
 }
 
 // The method next switches to the next node after a response has failed midway, for example when a stream breaks. It reports
-// whether the caller should retry at once. The result is true until every node has failed midway. If concurrent calls fail on the
-// same node, they all switch to the same next node.
+// whether the caller should retry at once. The result is false at the end of each round in which every node has failed midway. If
+// concurrent calls fail on the same node, they all switch to the same next node.
 func (t *failover) next(err error) (again bool) {
 	if !t.served || !isNodeFailure(err) {
 		return false
@@ -100,8 +100,8 @@ func (t *failover) next(err error) (again bool) {
 }
 
 // combineErrors merges the errors of all nodes into one. errs has a nil entry for each node that was not tried. combineErrors
-// prefers an error response from a node, because "no leader" is more informative than "another node is down". The second choice
-// is a node's failure to respond, because that error is retryable.
+// prefers an error response from a node, because "no leader" is more informative than "another node is down". If no node sent an
+// error response, it prefers a noAnswer error to ErrNoRegistry, because noAnswer is retryable.
 func combineErrors(errs []error) error {
 	var told, unheard, foreign, last error
 	for _, err := range errs {

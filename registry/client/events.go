@@ -110,7 +110,7 @@ func (r *reader) read(ctx context.Context) error {
 	ask.opened = func() { r.begun = true }
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 
-	// A Cursor without a timeline number refers to the registry's timeline at the time of the request.
+	// A Cursor without a timeline number means the current timeline. Store that number, so that a later restore is detected.
 	if r.After.Next > 0 && r.After.Epoch == 0 {
 		r.After.Epoch = r.fresh.Index.Epoch
 	}
@@ -127,7 +127,7 @@ func (r *reader) event(line []byte) error {
 			e.Position, r.After.Number())
 	}
 
-	// The stream can run past r.Before, because skipped seals do not count towards its limit.
+	// The request's limit counts events, not positions. If the stream omits seals, it can therefore run past r.Before.
 	if r.Before > 0 && e.Position >= r.Before {
 		return nil
 	}
@@ -193,7 +193,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	return ctx.Err()
 }
 
-// partedAt returns the newest event that was read and is still in the log, if err names that event.
+// partedAt returns the cursor in err.After, if there is one. It marks the last event that the client read and the log still has.
 func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	if err == nil || err.After == "" {
 		return last, false

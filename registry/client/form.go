@@ -57,7 +57,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)
-	case slices.Equal(r.form, formBundle): // be strict, because a wrong bundle is blamed on the node
+	case slices.Equal(r.form, formBundle): // also require the media type, because an invalid bundle is blamed on the node
 		own = own && r.hasAcceptedType(res)
 	}
 	if own {

@@ -33,9 +33,9 @@ func (c *Client) CheckConsistency(ctx context.Context, older, newer proof.Checkp
 	return newer.Extends(older, tiles)
 }
 
-// FetchTiles fetches the tiles that a Merkle proof needs from a checkpoint's log, in one round trip. To learn which tiles those
-// are, it passes blank tiles to computeProof, which must compute the proof from them. This works because the set of tiles depends
-// only on tree sizes. FetchTiles returns the same errors as Leaves.
+// FetchTiles fetches the tiles that a Merkle proof needs from a checkpoint's log, in one round trip. To learn which tiles are
+// needed, it calls computeProof with zero-filled tiles and records which ones are read. computeProof must compute the proof from
+// those tiles. This works because the set of tiles depends only on tree sizes. FetchTiles returns the same errors as Leaves.
 func (c *Client) FetchTiles(ctx context.Context, checkpoint proof.Checkpoint, computeProof func(blank merkle.Tiles)) (merkle.Tiles, error) {
 	set := new(tileSet)
 	computeProof(set)

@@ -113,8 +113,8 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 }
 
 // policyUntilMove returns the policy for the entries that precede the passport's next move. The client does not know the policy
-// of a country that the passport has left, so it assumes the longest possible recovery window. That window is the time from the
-// transfer until the country closed the passport.
+// of a country that the passport has left. That country closed the passport only after the transfer's recovery window had ended,
+// so the client assumes the longest window that fits between the transfer and the closing.
 func policyUntilMove(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000

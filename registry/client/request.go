@@ -97,8 +97,8 @@ func (c *Client) exchange(ctx context.Context, r call) (*http.Response, error) {
 }
 
 // The method ping polls a node's liveness endpoint, and calls alive() after each success. This keeps a slow write from being
-// hedged. Hedging would not help: all nodes forward writes to the same leader, so a second request would only add to the leader's
-// load.
+// hedged (also sent to another node). All nodes forward writes to the same leader, so a second request would only add to the
+// leader's load.
 func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
 	return stall.StartPeriodicTask(ctx, stall.HedgeDelay/4, func(ctx context.Context) {
 		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})

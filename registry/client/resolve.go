@@ -92,7 +92,7 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	if _, isStopped := err.(stopped); isStopped {
 		return err
 	}
-	// If a response has stalled, finished results may still be buffered behind a result that is waiting for an outage to end.
+	// The caller's deadline has passed. Deliver any results that are buffered behind a line whose outage retries have expired.
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return cmp.Or(b.deliver(ctx, false), err)
 	}
@@ -176,8 +176,8 @@ func (b *resolveBatch) classify(line wire.ResolveLine, size int) heldLine {
 	return held
 }
 
-// awaitedProvider returns a provider that is worth waiting for, or "" if there is none. A provider is worth waiting for if r
-// lacks its endpoint because of an outage, and the outage may end within the retry time.
+// awaitedProvider returns a provider whose endpoint is missing from r because of an outage that may end within the retry time. It
+// returns "" if there is no such provider.
 func (c *Client) awaitedProvider(r *wire.Record) (awaited registry.ID) {
 	fresh := r.Proof != nil && !r.Proof.Stale
 	if fresh {

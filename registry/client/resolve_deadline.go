@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file limits the retries during a country's outage. Without a limit, they would use up the time that Resolve needs for the
-// other identifiers.
+// This file limits the retries during a country's outage. Unlimited retries would use up the time that Resolve needs for the
+// identifiers of other countries.
 
 // outageDeadlines holds the retry deadline of each country that is still down after a retry. A country keeps its first deadline
 // while it stays down. A country that recovers gets a new deadline at its next outage.
@@ -36,7 +36,7 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 	return time.Now().Add(share)
 }
 
-// isTooLate reports whether retrying the line after this wait would leave the caller too little time.
+// isTooLate reports whether the line's outage retry deadline would be reached during the given wait.
 func (l heldLine) isTooLate(wait time.Duration) bool {
 	return !l.retryUntil.IsZero() && wait >= time.Until(l.retryUntil)
 }

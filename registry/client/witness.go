@@ -40,7 +40,8 @@ func (w Witness) Add(ctx context.Context, request wire.AddCheckpoint) (string, e
 }
 
 // Latest returns the last checkpoint that the witness has cosigned for a log, or "" if the witness serves none. This endpoint is
-// optional, and witnesses that lack it respond in many different ways. The error kinds are the same as for Add.
+// optional, and witnesses that lack it respond in many different ways. Latest therefore also returns "" for a permanent rejection
+// or a web page. The error kinds are the same as for Add.
 func (w Witness) Latest(ctx context.Context, logOrigin string) (string, error) {
 	status, body, err := w.request(ctx, http.MethodGet, "/"+wire.OriginHash(logOrigin)+wire.PathCheckpoint, nil)
 	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)

@@ -112,7 +112,8 @@ func receiptChain(events ...grant.Event) (all []*grant.Receipt) {
 	return all
 }
 
-// TestExamplesInFormatSpecAreReproducible regenerates the test vectors in apps/FORMAT.md and compares them. Ed25519 signatures are deterministic.
+// TestExamplesInFormatSpecAreReproducible regenerates the test vectors, and compares them with those in apps/FORMAT.md. This
+// works because Ed25519 signatures are deterministic.
 func TestExamplesInFormatSpecAreReproducible(t *testing.T) {
 	documented := map[string]string{}
 	format := string(must(os.ReadFile("../../apps/FORMAT.md")))

@@ -174,8 +174,8 @@ func (s *SignIn) Verify(passportRecord *registry.Record) (jws.Multikey, error) {
 }
 
 // CoveredBy checks that a grant gives at least what is requested, with the same promises (apps/FORMAT.md, "Sign-in"). It ignores
-// the grant's first month, lifetime and optional claims, because the holder chooses those. It checks neither the grant's status
-// nor which company the grant is for, and does not verify links. The error's kind is Invalid.
+// the grant's start month (Since), lifetime and optional claims, because the holder chooses those. The caller must check the
+// grant's status and company, and verify its links. The error's kind is Invalid.
 func (a Ask) CoveredBy(grant *Content) error {
 	promised := a.Permission
 	promised.Actions = grant.Actions

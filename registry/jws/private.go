@@ -84,7 +84,7 @@ func ParsePrivateKey(pemBytes []byte) (PrivateKey, error) {
 		return PrivateKey{}, invalid("private key: text after the PEM block, expected exactly one block")
 	}
 
-	// The x509 package ignores bytes after the key.
+	// Check for trailing bytes here, because the x509 package ignores bytes after the key.
 	var whole asn1.RawValue
 	after, err := asn1.Unmarshal(block.Bytes, &whole)
 	if err == nil && len(after) > 0 {

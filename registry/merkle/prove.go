@@ -11,8 +11,8 @@ const (
 const stepSize = 1 + 32
 
 // Prove returns the proof of a subject's opening, or of its absence. VerifyMapProof verifies the proof. The rows must still
-// contain the openings that this map uses. Any database snapshot will do, if Row.WithOpening had not yet dropped those openings
-// when the snapshot was taken.
+// contain the openings that this map uses. They may come from a later database snapshot, as long as Row.WithOpening has not
+// dropped those openings from it.
 //
 // The error's kind is Damaged if the rows do not match the map.
 func (m Map) Prove(subjectKey Key, rows Rows) ([]byte, error) {

@@ -1,8 +1,8 @@
 package merkle
 
-// InMemoryMap is a map that keeps all its subjects and nodes in memory, for checking evidence. It has the same root as a [Map]
-// with the same openings. It computes that root independently: the two types share only the hash functions. It produces no proofs
-// and keeps no older versions.
+// InMemoryMap is a map that keeps all its subjects and nodes in memory, for replaying a log in an audit. It has the same root as
+// a [Map] with the same openings. It computes that root independently: the two types share only the hash functions. It produces
+// no proofs and keeps no older versions.
 //
 // T is extra data that the caller stores with each subject. A subject takes 124 bytes plus the size of T. The zero InMemoryMap is
 // empty. It holds up to 2^31 subjects, and is not safe for concurrent use.

@@ -28,13 +28,13 @@ const (
 // class holds the character properties that CheckNotDeceptive needs.
 type class struct {
 	kind kind
-	// The field "order" is the sort key for the combining marks on a letter. A character with order 0 is never moved.
+	// The field "order" is the sort key for the combining marks on a letter. Normalize never reorders a character with order 0.
 	order   uint8
 	scripts uint32 // one bit for each script that uses the character
 }
 
-// classOf returns a character's class, and its index in the spans table. Each set of ten decimal digits has its own span. Some
-// scripts, such as Arabic, have two such sets.
+// classOf returns a character's class, and its index in the spans table. Each set of ten decimal digits has its own span, so the
+// index identifies a digit's numbering system. The script alone does not: some scripts, such as Arabic, have two such sets.
 func classOf(c rune) (k class, span int) {
 	span, found := slices.BinarySearchFunc(spans[:], c, func(s uint32, c rune) int { return int(s>>8) - int(c) })
 	if !found {

@@ -101,7 +101,7 @@ func ParseBundle(raw []byte) (*Bundle, error) {
 
 	b := new(Bundle)
 	err := jws.DecodeJSON(raw, b)
-	// Parse the bundle again to find out whether it has another format version.
+	// If the bundle has another format version, report that instead of a decoding error.
 	if err != nil || b.V != 1 {
 		if err := formatversion.CheckJSON("the bundle", raw, 1); err != nil {
 			return nil, wrong("%v", err)

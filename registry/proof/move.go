@@ -60,7 +60,7 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 
-// The method stay returns the policies of the record's current country, according to the entries replayed into s so far.
+// The method stay returns the policies of the country that holds the record after the entries replayed into s so far.
 func (v *verifier) stay(s *Subject) (policies, error) {
 	in := closed{country: v.log.country, policies: v.policies}
 	if s.arrivals < len(v.closings) {
@@ -156,7 +156,8 @@ func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	return numbers
 }
 
-// The method "in" returns the part of s that concerns the given country's log. s can be nil.
+// The method "in" returns s if it is from the given country's log. Otherwise the result has only the passport's opening in that
+// country, from s.left. s can be nil.
 func (s *Subject) in(country registry.Country) *Subject {
 	if s == nil || s.country == "" || s.country == country {
 		return s

@@ -76,7 +76,7 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 // policyInForce is the policy against which an entry is validated.
 type policyInForce struct {
 	registry.Policy
-	first bool // this is the log's first policy, and the entry may be older than it
+	first bool // the entry was logged no later than the log's first policy, so an unlogged policy may have applied
 }
 
 // The method "at" returns the policy that applied to entries logged at the time t. Log entries with the same timestamp (from one

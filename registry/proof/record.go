@@ -158,7 +158,7 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	if err := policy.checkIat(st.Iat, e.Time); err != nil {
 		return err
 	}
-	if policy.first && v.policies[0].Version > 1 { // the log lacks the earlier policies and their keys
+	if policy.first && v.policies[0].Version > 1 { // an earlier policy, which the log lacks, may have listed the signer
 		policy.Accreditation = []jws.Multikey{st.Signer}
 	}
 

@@ -98,8 +98,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 		return s, wrong("%s: the bundle does not prove its provider, %s", what, d.Strand.Provider)
 	}
 
-	// After a move, a bundle may omit the provider's statement. This is safe because the registry could omit the whole strand
-	// anyway.
+	// If the passport has moved, a bundle may omit the provider's statement. This gives the registry no new power, because it
+	// could omit the whole strand anyway.
 	record := v.answer.Record(passport)
 	moved := record.arrivals > 0 || record.Status() == registry.Moved
 	if proved.Opening.Count > 0 && (p.Last != nil || !moved) {

@@ -43,8 +43,8 @@ type Status struct {
 }
 
 // Remembered rebuilds a Subject for a client that stored only the verified opening. logOrigin names the log that proved the
-// opening, and is empty if that log has ended. lastComplete is the client's last complete Subject for the same key and log, or
-// nil. lastComplete can be older than the opening.
+// opening. Pass "" if the registry has since begun a new log. lastComplete is the client's last Subject with a history for the
+// same key and log, or nil. lastComplete can be older than the opening.
 func Remembered(k merkle.Key, verified merkle.Opening, logOrigin string, lastComplete *Subject) *Subject {
 	if lastComplete != nil && (lastComplete.Opening == verified || lastComplete.Opening.Count > verified.Count) {
 		return lastComplete
@@ -75,8 +75,8 @@ func (s *Subject) BeforeLast() uint64 {
 	return s.From() - s.lastLeaves
 }
 
-// Compact returns a passport's Subject with a history that uses less memory: see registry.Replay.Compact. Later bundles can
-// extend the result, but must not set Version.
+// Compact returns a passport's Subject with a history that uses less memory: see registry.Replay.Compact. The result can be used
+// to verify later bundles, except those with Bundle.Version set.
 func (s *Subject) Compact() *Subject {
 	if s.history == nil {
 		return s

@@ -88,8 +88,8 @@ func (t *traveller) moveThrough(countries ...registry.Country) {
 	}
 }
 
-// lengthenWindow logs a policy that doubles the recovery window. A transfer whose old window has ended then falls within the new
-// window.
+// lengthenWindow logs a policy that doubles the recovery window. A transfer whose old window had already ended is then inside
+// the new window.
 func (q *verifyArgs) lengthenWindow(signer string) {
 	p := q.nextPolicy(signer)
 	p.RecoveryWindow *= 2

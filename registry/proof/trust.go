@@ -32,8 +32,8 @@ type Trust struct {
 	// firstQuorum is the quorum that IsFirstQuorum tests. Only WithWitnessesOf sets it.
 	firstQuorum string
 
-	// The field "successors" maps a country and an accreditation key to the first timeline number for which the key is a
-	// successor.
+	// The field "successors" maps a country and a new operator's accreditation key to the timeline number at which that operator
+	// took over the log: see SuccessorLine.
 	successors map[successor]uint64
 	ever       *Trust // current and former logs; nil if the file lists no former log
 	zone       *Zone  // nil without a root zone
@@ -137,7 +137,7 @@ func CheckWitnessKey(key string) error {
 type trustParser struct {
 	Trust
 	anyLog bool
-	former *trustParser      // collects Trust.ever
+	former *trustParser      // parses the former logs, which become Trust.ever
 	used   map[string]bool   // names that already belong to a group
 	keys   map[string]string // maps each public key to its registry; a witness's key maps to ""
 }

@@ -81,7 +81,7 @@ func (vr Verifier) Remembering(memory registry.Memory) *Verifier {
 	return &vr
 }
 
-// VerifyAt behaves like the function VerifyAt. It also accepts a bundle with a different seal.
+// VerifyAt behaves like the function VerifyAt. If the bundle's seal is not the Verifier's, it calls that function instead.
 func (vr *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now time.Time) (*Answer, error) {
 	if b.Sealed() != vr.sealed {
 		return VerifyAt(home, b, vr.trust, known, now)

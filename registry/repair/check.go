@@ -55,8 +55,8 @@ func (m Mark) RepairsNeededFor(record *proof.Subject) NeededRepairs {
 	return n
 }
 
-// checkErased accepts an erasure if it could have followed the entries that m summarises. The erasure's signer cannot be checked,
-// because the entries are gone.
+// checkErased accepts an erasure if the marked record was already deactivated or erased, or if the record has gained enough
+// entries for a deactivation and an erasure. The erasure's signer cannot be checked, because the entries are gone.
 func (m Mark) checkErased(record *proof.Subject) NeededRepairs {
 	const deactivateAndErase = 2
 	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
@@ -75,7 +75,7 @@ func (m Mark) checkCount(record *proof.Subject) (n NeededRepairs) {
 		n.Owner = m.fewer(record)
 	}
 
-	// The backup had fewer than m.Count entries, so a status at or after that position was signed since the restore.
+	// The backup had fewer than m.Count entries, so a status that is entry number m.Count or later was signed after the restore.
 	was := m.Status.AccreditationPart()
 	suspensionEnded := was == merkle.OrgSuspended && record.OrgStatus() != registry.OrgSuspended
 	accredited := was == merkle.OrgPending && record.OrgStatus() == registry.OrgActive
@@ -108,7 +108,7 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 			continue
 		}
 
-		// Compare signed times, not log times, because an operator could log an older lost operation again.
+		// Compare iat, not log times. An operator could log an older lost operation again, which would give it a new log time.
 		isNew := op.Iat > m.operation.Iat
 		if isNew && m.byOwner(op, base) {
 			return ""
@@ -130,9 +130,9 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 		"If only a key that it removed can do that, the owner then signs once more, with the new key", after)
 }
 
-// byOwner reports whether the record's owner signed op. The mark's strongest key always counts as the owner. Any other signer
-// must be a rotation key in a record that has the same keys as the mark. That record can be either "base" or op.Record. If the
-// mark ends with a deactivation or a transfer, such a signer counts as the owner only if op repeats that act.
+// byOwner reports whether the record's owner signed op. A signature by the mark's strongest key is always the owner's. Any other
+// signer must be a rotation key in "base" or op.Record, and that record must have the same keys as the mark. If the mark's latest
+// operation is a deactivation or a transfer, such a signer is accepted only if op has the same act.
 func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 	if digestOf(op.Signer) == m.operation.Strongest {
 		return true

@@ -112,8 +112,8 @@ var arrival = merkle.Opening{Count: 1}
 // IsForDestinationCountry reports whether m came from ForDestinationCountry, in which case its TimelineNumber is meaningless.
 func (m Mark) IsForDestinationCountry() bool { return m.Opening == arrival }
 
-// IsMoveSupersededBy reports whether m ends with a transfer that another country has already logged. destinationMark is the
-// mark from that country. The result is true only if that mark ends with the same transfer or with a later operation.
+// IsMoveSupersededBy reports whether m's latest operation is a transfer that another country has already logged. destinationMark
+// is the mark from that country. Its latest operation must be the same transfer, or have a later iat.
 func (m Mark) IsMoveSupersededBy(destinationMark Mark) bool {
 	return m.operation.Leaving && (destinationMark.operation.Name == m.operation.Name || destinationMark.operation.Iat > m.operation.Iat)
 }

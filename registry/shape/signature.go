@@ -18,7 +18,7 @@ import (
 // TypSignature is the JWS typ header of a company's signature over records (apps/FORMAT.md, "Signed records").
 const TypSignature = "dcann-records+jwt"
 
-// Reasons for rejecting a signature, in addition to grant.EpochChanged and the reasons for a missing proof.
+// Reasons for rejecting a signature, in addition to grant.EpochChanged and the reasons in grant.Party.Unproved.
 const (
 	FalseSignature grant.Reason = "false-signature" // the signature covers other content, or its key is not valid
 	SignerInactive grant.Reason = "signer-inactive" // the signature is genuine, but the company is not currently accredited

@@ -132,8 +132,8 @@ func foreign(vault string, answer *http.Response) error {
 
 func hasDcannGateHeader(h http.Header) bool { return len(h[HeaderGate]) > 0 }
 
-// hasUsualHeaders looks for two standard headers that a gate sends with every response. They survive proxies that strip
-// HeaderGate.
+// hasUsualHeaders reports whether h has the two standard headers that a gate sends with every response. These headers survive
+// proxies that strip HeaderGate.
 func hasUsualHeaders(h http.Header) bool {
 	return hasMember(h, "Content-Security-Policy", "sandbox") && hasMember(h, "Access-Control-Expose-Headers", "*")
 }

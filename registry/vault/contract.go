@@ -81,7 +81,7 @@ const (
 	FeatureByName  Feature = "by-name" // a move deletes only the files that the wallet lists: see Session.DeleteMoved
 
 	FeatureNews      Feature = "news"      // serves the grant feed at PathNews
-	FeatureRewind    Feature = "rewind"    // can rewind the grant feed to just before the data that a restore lost
+	FeatureRewind    Feature = "rewind"    // supports "rewind=short": the grant feed restarts from a point before a data loss
 	FeatureNotices   Feature = "notices"   // posts notices to companies
 	FeatureSubscribe Feature = "subscribe" // accepts grants with the subscribe action, and counts changes to the granted data
 )

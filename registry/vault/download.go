@@ -87,7 +87,7 @@ type resumingBody struct {
 	brokeAt time.Time // time of the first failure since the last byte arrived
 	final   error     // the sticky error that every further Read returns
 
-	// mu guards the field "part". During a move, a transport calls Read while another goroutine may call Close.
+	// mu guards the field "part". A move uses this body as an upload, so one goroutine may call Read while another calls Close.
 	mu   sync.Mutex
 	part io.ReadCloser // the body of the latest response; only Read replaces it
 }
@@ -163,8 +163,8 @@ func (b *resumingBody) backOff() bool {
 // requestRest sets b.part to a body that begins at b.offset, or reports that the file has changed.
 func (b *resumingBody) requestRest() (changed bool, _ error) {
 	from := b.offset
-	// The whole file may have arrived already, and a range after its end would be invalid. Request the last byte again to avoid
-	// that.
+	// If the size is unknown, the whole file may have arrived already, and a range after its end would be invalid. Request the
+	// last byte again to avoid that.
 	if b.size < 0 {
 		from = max(from-1, 0)
 	}

@@ -67,7 +67,7 @@ func Discover(ctx context.Context, provider registry.ID, providerRecord *registr
 	defer cancel()
 	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
 	answer, err := g.send(ctx, http.MethodGet, address, nil, nil)
-	// This request involves no grant, so a real gate would not answer "revoked" or "expired".
+	// This request involves no grant, so "revoked" or "expired" means that the server is not a gate.
 	if errors.Is(err, NotFound) || isEnding(grant.ReasonOf(err)) {
 		return nil, grant.Errorf(WrongGate, "the provider %s runs no gate at %s, its registered endpoint", provider, g.Issuer)
 	}
@@ -186,7 +186,7 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	}
 
 	answer, err := g.transport.RoundTrip(r)
-	if errors.Is(err, Damaged) { // the request body was a damaged download from another vault
+	if errors.Is(err, Damaged) { // the request body is a download from another vault, and that file is damaged
 		return nil, err
 	}
 	if err != nil {
