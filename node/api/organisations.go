@@ -55,7 +55,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Throt
 			return err
 		}
 		if len(views) < want.Limit {
-			examined += state.MaxOrganisationsScanned // the search found too few matches, so assume that it reached its scan limit
+			examined += state.MaxOrganisationsScanned // a short result may mean a full scan, so charge for a full scan
 		} else {
 			examined += len(views)
 		}

@@ -80,7 +80,7 @@ func TestConditionalRequestsFollowRFC9110(t *testing.T) {
 			{"GET", wire.PathLive, `If-Match: "x"`, 412},
 			{"GET", wire.PathMetrics, `If-Match: "x"`, 412},
 
-			// Routes without a current representation: nothing matches, not even "*".
+			// These routes have no "current representation" (RFC 9110), so nothing matches, not even "*".
 			{"POST", wire.PathResolve, `If-Match: *`, 412},
 			{"POST", wire.PathResolve, `If-None-Match: *`, 200},
 			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // the unknown parameter is reported first

@@ -82,7 +82,7 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 			}
 		}
 
-		// A client that has the first entry asks only for the rest, and for the record's first version.
+		// A client that already has the record's first entry requests only the later entries, plus the record's first version.
 		next := f.verifyBundle(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
 		if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
 			t.Errorf("got the head %s and version %d, want %s and 0",

@@ -177,8 +177,8 @@ func (r *request) violation(c *contract) error {
 	return nil
 }
 
-// bodyViolation returns an error if the request body violates openapi.yaml. The argument "options" holds the query's options. The
-// body must not repeat them.
+// bodyViolation returns an error if the request body violates openapi.yaml. The argument "options" holds the options that the
+// URL's query already sets. The body must not repeat them.
 func (r *request) bodyViolation(options map[string]any) error {
 	if r.op.bodyOptional && len(r.body) == 0 {
 		return nil

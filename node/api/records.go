@@ -28,9 +28,9 @@ func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, err
 		return v, err
 	}
 
-	// Removing stolen keys needs the keyring (the history of the organisation's keys), which is expensive to read. A stolen key
-	// is either retired, or appears only in an earlier version. The head version therefore needs the keyring only if that version
-	// has retired keys.
+	// A DID document omits stolen keys. Finding them needs the keyring (the history of the organisation's keys), which is
+	// expensive to read. The head version lists a stolen key only as retired, so a head version without retired keys needs no
+	// keyring.
 	hasRetired := slices.ContainsFunc(v.Keys, func(k registry.Key) bool { return k.Retired != nil })
 	if v.Version == v.Head && !hasRetired {
 		return v, nil
@@ -72,6 +72,6 @@ func (o nodeRecords) BatchHandler(q url.Values) (lookup.BatchHandler, error) {
 }
 
 // nodeCacheIdleTime is how long a node caches a response that is not requested again. Every garbage collection scans the whole
-// cache. After a short time, these scans cost more than rendering an idle response again. Without this limit, random lookups in a
+// cache. Keeping an idle response therefore soon costs more than rendering it again. Without this limit, random lookups in a
 // large registry would fill the cache with idle responses.
 const nodeCacheIdleTime = 30 * time.Second

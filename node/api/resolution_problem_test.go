@@ -97,7 +97,7 @@ func TestRejectedResolutionIncludesErrorInMetadata(t *testing.T) {
 			t.Errorf("options of another media type: got %s, want INVALID_OPTIONS", a.body)
 		}
 
-		// The client still takes its error from the problem document, not from the metadata.
+		// The Go client takes its error from the problem document, not from the resolution metadata.
 		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
 		if _, err := c.ResolveDID(t.Context(), foreign); registry.KindOf(err) != registry.Misdirected {
 			t.Errorf("ResolveDID: got %v, want Misdirected", err)

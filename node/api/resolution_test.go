@@ -317,7 +317,7 @@ func TestVersionCanBeSelectedByIDOrTime(t *testing.T) {
 			t.Errorf("last version: got %+v, want the head, with an update time and no next version", m)
 		}
 
-		// Both operations may fall into one second. The version at the end of that second is the newest.
+		// versionTime is in whole seconds. If both operations fall into one second, the creation time selects the head.
 		future := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		if m := decodeResolution(t, f.get(path+"?versionTime="+future).want(t, 200)).DocumentMetadata; m.VersionID != holder.head {
 			t.Errorf("version in an hour: got %+v, want the head", m)

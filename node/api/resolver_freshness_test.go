@@ -69,7 +69,7 @@ func TestLinearizableLookupThroughResolverIsCurrent(t *testing.T) {
 		bob, _ := b.home.passport()
 		expectText(t, b.lookUp(wire.RecordPath(bob.id)+wire.SuffixBundle+linearizable), `"entries"`, true)
 
-		// Most rows of this batch come from bulk requests.
+		// The resolver fetches most records of this batch from the registry in bulk requests.
 		var holders []*party
 		var ids []registry.ID
 		for range 40 {
@@ -123,8 +123,8 @@ func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 			})
 		}
 
-		// The following lookups must not queue behind the waiting fetches. They must also succeed after those fetches have
-		// failed, so the circuit breaker must stay closed.
+		// The following lookups must not queue behind the fetches that wait for a checkpoint. When those fetches fail, they must
+		// not trip the circuit breaker, so the lookups must keep succeeding.
 		for _, holder := range changed[:15] {
 			time.Sleep(time.Second)
 			began := time.Now()

@@ -110,8 +110,8 @@ func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	})
 }
 
-// TestBatchLookupConcurrencyIsBounded checks that a long batch has at most maxLinesPerBatch lines in flight, so that tokens
-// remain for other batches.
+// TestBatchLookupConcurrencyIsBounded checks that a long batch has at most maxLinesPerBatch lines in flight, so that other
+// batches can still get lineTokens.
 func TestBatchLookupConcurrencyIsBounded(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()

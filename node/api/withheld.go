@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The method withholds reports whether searches omit a record. Lookups and bundles must still return the record. If those
-// requests failed, a resolver would assume an outage, and would keep serving the copy that it cached before the organisation was
-// suspended.
+// The method withholds reports whether searches omit an organisation that Config.Withhold lists. Lookups and bundles must still
+// return its record. If those requests failed, a resolver would assume an outage, and would keep serving the copy that it cached
+// before the organisation was suspended.
 func (s *localState) withholds(v *view.Record) bool {
 	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false

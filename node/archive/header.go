@@ -83,8 +83,8 @@ func (h *Header) ContentSize() (sum int64) {
 	return sum
 }
 
-// framingSize returns the size of the archive without its files, in bytes. The argument "encoded" is the size of the header's
-// JSON.
+// framingSize returns the size of the archive without the files' contents, in bytes. The argument "encoded" is the size of the
+// header's JSON.
 func (h *Header) framingSize(encoded int) int64 {
 	return int64(prefixLen+encoded+sumLen) + int64(len(h.Files)+1)*int64(sumLen)
 }

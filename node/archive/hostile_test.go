@@ -286,7 +286,7 @@ func TestReceiveLeavesNoFilesAfterDiskError(t *testing.T) {
 		}))
 
 		h, err := Receive(fs, bytes.NewReader(b), "to", ReceiveLimits{}, nil)
-		if n <= fail { // no fault was injected, so earlier rounds have failed each write in turn
+		if n <= fail { // no write was left to fail, so the earlier rounds have covered every write
 			must(t, err)
 			if fail < 10 {
 				t.Errorf("Receive made %d disk writes, want at least 10", fail)

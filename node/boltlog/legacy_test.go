@@ -41,7 +41,7 @@ func withCurrentRelease(t *testing.T, path string, do func(*File) error) {
 	must(t, errors.Join(do(db), db.Close()))
 }
 
-// A log of release 2f6334b opens with all its contents, and its checksums still detect damage.
+// A log written by release 2f6334b opens with all its contents, and its checksums still detect damage.
 func TestLogWithLegacyChecksumsIsReadable(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)
@@ -69,8 +69,8 @@ func TestLogWithLegacyChecksumsIsReadable(t *testing.T) {
 	}
 }
 
-// A log of release 2bd6f12 has no checksums. Migration accepts its existing entries, and later entries must have checksums. The
-// test also downgrades and upgrades again, which leaves a stale metadata record.
+// A log written by release 2bd6f12 has no checksums. Migration accepts its existing entries, and later entries must have
+// checksums. The test also downgrades and upgrades again, which leaves a stale metadata record.
 func TestLogWithoutChecksumsIsMigrated(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "raft.db")

@@ -22,8 +22,8 @@ import (
 // MaxOffset is the largest tolerated error of a clock.
 const MaxOffset = 5 * time.Second
 
-// maxGap is the longest gap after the registry's last entry that a node accepts without question. To write after a longer gap,
-// the node needs evidence that its clock is correct.
+// maxGap is how far the clock may be past the registry's last entry without being suspect. To write after a longer gap, the node
+// needs evidence that its clock is correct.
 const maxGap = 30 * 24 * time.Hour
 
 // noteEvery is how often RecordAgreementWithMajority records that the clock is correct. Monitor measures steps (jumps of the wall
@@ -76,8 +76,7 @@ type savedState struct {
 	Offset *time.Duration  `json:"offset,omitempty"`
 	Right  registry.Millis `json:"right"` // what the wall clock showed when it was last known to be correct
 
-	// Behind is how far the clock lagged the last entry at the time of the clock's confirmation. The clock may stay that far
-	// behind.
+	// Behind is how far the clock lagged the last entry when ConfirmClock was called. That much lag raises no warning.
 	Behind time.Duration `json:"behind,omitempty"`
 }
 

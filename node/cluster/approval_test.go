@@ -216,7 +216,7 @@ func TestApprovalIsAtomicAcrossLeaderCrash(t *testing.T) {
 	})
 }
 
-// An approval must stay in flight until it is committed. While the approval is in flight, its node cannot win a later election
+// approvalInFlight must return true until the approval is committed. While it returns true, the node cannot win a later election
 // (TestPendingApprovalPreventsNodeFromBecomingLeader).
 func TestUncommittedApprovalIsCountedAsPending(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -247,7 +247,7 @@ func TestUncommittedApprovalIsCountedAsPending(t *testing.T) {
 }
 
 // A node may stall after its last validation of an approval, before Raft appends the entry. The node must not become leader again
-// until that approval has an outcome.
+// until that approval has an outcome. Otherwise Raft could append it in the new term, after another leader has changed the state.
 func TestPendingApprovalPreventsNodeFromBecomingLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

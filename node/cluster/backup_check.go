@@ -29,7 +29,7 @@ import (
 // backupCheckWait limits each of the check's two waits: for the node's first term as leader, and for the list of backups.
 const backupCheckWait = 5 * time.Second
 
-// laterBackupsFile stores laterBackups, in the Raft log's directory.
+// laterBackupsFile is the name of the file that stores laterBackups, in the Raft log's directory.
 const laterBackupsFile = "later-backups"
 
 var (
@@ -72,8 +72,8 @@ func readLaterBackups(dir string) (later laterBackups) {
 }
 
 // IsBehindItsBackups reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data.
-// It returns false if an operator has lifted the hold. Comparing the backups with the node's last index would not work, because
-// that index grows with each start and each check.
+// It returns false if an operator has lifted the hold. It reads laterBackupsFile instead of the node's last index, because that
+// index grows with each start and each check, and may have overtaken the backups.
 func IsBehindItsBackups(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
@@ -96,13 +96,13 @@ type backupCheck struct {
 	running chan struct{}       // closed when the startup check ends; nil if there is no such check
 	wasSole bool                // this node was the only voter when it started
 	logEnd  uint64              // the index of this node's last entry when it started
-	behind  lifecycle.LastError // why the node must not write or sign, if that is the case
+	behind  lifecycle.LastError // set while the node is on hold: why it must not write or sign
 
 	mu    sync.Mutex
 	later laterBackups
 }
 
-// err returns an error while the node is forbidden to write or sign.
+// err returns an error while the node must not write or sign: during the startup check, and while it is on hold.
 func (b *backupCheck) err() error {
 	if b.running != nil {
 		select {
@@ -159,7 +159,7 @@ func (c *Cluster) compareAtStart() {
 	defer close(b.running)
 
 	// After a crash, the state's timeline is known only once the Raft log has been replayed. Only a sole voter can wait for the
-	// replay.
+	// replay, because any other voter stays out of Raft until this check has ended.
 	for began := time.Now(); b.wasSole && c.leadership.Leading() == nil && time.Since(began) < backupCheckWait; {
 		if !c.life.Sleep(tickInterval / 5) {
 			return

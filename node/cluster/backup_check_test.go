@@ -188,8 +188,8 @@ func TestRollbackCheckCanBeOverriddenWithoutLeader(t *testing.T) {
 	})
 }
 
-// The leader has lost its majority, and has not noticed yet. The leader must not start demoting the voter that is on hold. Once a
-// demotion had started, lifting the hold would not restore the quorum.
+// The leader has lost its majority, and has not noticed yet. The leader must not start demoting the voter that is on hold. If it
+// did, lifting the hold would not restore the quorum.
 func TestRollbackCheckCanBeOverriddenAfterQuorumLoss(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startBackedUpFleet(t)

@@ -64,7 +64,8 @@ func (c *Cluster) changesHeader() (h archive.ChangeFileHeader, _ error) {
 			"run dcann cluster upgrade")
 	}
 
-	// Until the new timeline has begun, new entries would be mistaken for the old timeline's entries at the same indexes.
+	// After a restore or recovery, reject the request until the new timeline has begun. Otherwise new entries would be mistaken
+	// for the old timeline's entries at the same indexes.
 	_, _, diverged, err := c.data.DivergencePoint()
 	if err != nil {
 		return h, err

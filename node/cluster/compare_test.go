@@ -32,7 +32,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		})
 
 		s.applyForeignEntry(leader)
-		// The first of these writes gets the Raft index at which s has applied the foreign entry.
+		// The first of these writes gets the same Raft index as the foreign entry, so s diverges from the others.
 		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })

@@ -98,7 +98,7 @@ type Config struct {
 	BatchCommands, BatchBytes int
 
 	// ProposeTimeout is how long a write waits for its outcome before it fails as Unavailable, unless its context has an earlier
-	// deadline. It also bounds ReadIndex.
+	// deadline. It also bounds the wait of a linearizable read (reads.ReadIndex).
 	ProposeTimeout time.Duration `default:"10s"`
 
 	// LeaseTimeout is how long a leader keeps leading without hearing from a majority. It is at most ElectionTimeout. If it
@@ -111,8 +111,8 @@ type Config struct {
 	FlushBytes    int64         `default:"16MiB" setting:"size"`
 
 	// ScrubEvery is the minimum time between two passes of the periodic erasure scrub, which removes erased data from the files.
-	// Raft entries younger than that stay in the Raft log, as far as LogBytes allows. If ScrubEvery is 0, only Cluster.ScrubErasedData
-	// removes erased data.
+	// Raft entries younger than ScrubEvery stay in the Raft log, as far as LogBytes allows. If ScrubEvery is 0, only
+	// Cluster.ScrubErasedData removes erased data.
 	ScrubEvery time.Duration
 
 	// EraseWithin is the deadline for removing erased data from the files. Its minimum and default are three times ScrubEvery.
@@ -151,8 +151,8 @@ type Config struct {
 	// dated after "since".
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
-	// Runs records when this node was running. That distinguishes the backups that a test restore made from backups that hold
-	// lost writes. If Runs is nil, the node's data are not compared with its backups.
+	// Runs records when this node was running. A backup dated within one of those periods, such as one that a test restore made,
+	// is not evidence of lost writes. If Runs is nil, the node's data are not compared with its backups.
 	Runs *lastbackup.UptimeHistory
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for

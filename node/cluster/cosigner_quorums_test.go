@@ -84,8 +84,8 @@ func TestUnreachableAuditorDelaysOnlyOneCheckpoint(t *testing.T) {
 					t.Error("checkpoints without the zone's quorum are not counted")
 				}
 
-				// Once the auditor is back, the checkpoint gets its cosignature without a new write, long before the next idle
-				// seal.
+				// Once the auditor is back, it cosigns the current checkpoint. That needs neither a new write nor the next
+				// periodic seal.
 				ws.servers[zoneAuditor].SetHandler(ws.honest[zoneAuditor])
 				ws.servers[zoneAuditor].dropRequests()
 				time.Sleep(8 * time.Second)

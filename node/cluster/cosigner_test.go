@@ -198,7 +198,7 @@ func TestCheckpointIsPublishedAfterWitnessesTimeOut(t *testing.T) {
 	})
 }
 
-// When the board drops a dead witness, the leader does not wait out the timeout for that witness.
+// When a dead witness is removed from the trust file, the leader publishes without waiting for that witness to time out.
 func TestLeaderStopsWaitingForRemovedWitness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 1, 1)

@@ -85,8 +85,8 @@ func (sim *simulation) hintCrash(name string) {
 	}
 }
 
-// onRPC injects faults when a node sends a snapshot or transfers leadership. It does nothing outside injectFaults, because nodes
-// also transfer leadership at their final shutdown.
+// onRPC injects faults when a node sends a snapshot or transfers leadership. It does nothing unless injectFaults is running,
+// because nodes also transfer leadership at their final shutdown.
 func (sim *simulation) onRPC(from, to, rpc string) error {
 	if !sim.injecting.Load() {
 		return nil

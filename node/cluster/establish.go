@@ -121,8 +121,8 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		// A gap between two checks that exceeds maxGap means that the process was paused. Only maxGap of such a gap counts as
-		// waiting time.
+		// If more than maxGap passes between two checks, the process was paused. Such a pause adds only maxGap to the time
+		// waited.
 		maxGap := 2 * l.cfg.ElectionTimeout
 		if waited.UpdateElapsed(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true

@@ -239,8 +239,9 @@ func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 		filter := n.newFormerMembers(r)
 
 		// The node accepts a request that proves that the sender's Raft log contains the recovery entry ("the entry" below). The
-		// fields "prev" and "term" identify the entry that precedes the request's entries. retryAt is an earlier index at which
-		// the sender should retry. If the two logs match at that index, the node has sufficient proof.
+		// fields "prev" and "term" identify the entry that precedes the request's entries. If the request proves nothing, retryAt
+		// may name an earlier index for the sender to retry with. A match of the two logs at that index would be sufficient
+		// proof.
 		for _, tt := range []struct {
 			name        string
 			prev, term  uint64

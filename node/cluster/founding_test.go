@@ -124,8 +124,8 @@ func (f *fleet) delayGreetings() {
 	time.AfterFunc(time.Second, func() { f.net.setAdmits(nil) })
 }
 
-// startsRaftSoon reports whether the named node starts Raft within four seconds. Raft starts only after an admission or a
-// bootstrap. If no leader can have admitted the node, a true result means that the node has bootstrapped a new registry.
+// startsRaftSoon reports whether the named node starts Raft within four seconds. Raft starts only after a leader admits the node
+// or the node bootstraps. So if no leader was reachable, a true result means that the node has bootstrapped a new registry.
 func (f *fleet) startsRaftSoon(name string) bool {
 	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickInterval) {
 		if f.server(name).node() != nil {

@@ -95,7 +95,8 @@ func TestCreationsAreRejectedFirstWhenDiskFills(t *testing.T) {
 
 			// Align the test with the disk measurements, which happen once a second.
 			setFree(199)
-			// Wait half a second, so that the one-second recovery window is still open after the next measurement.
+			// Steal the passport half a second later, so that its one-second recovery window is still open after the next
+			// measurement.
 			time.Sleep(time.Second / 2)
 			holder, recovery := f.stolenPassport()
 

@@ -28,7 +28,8 @@ type freshness struct {
 	asOf atomic.Pointer[health.ClockReading]
 
 	// mu guards the fields "target" and "latest". Each is nil, or a commit point that this node has not applied yet. "target" is
-	// the older of the two. A busy node may never catch up with "latest", so it needs this older point too.
+	// the older of the two. On a busy node, "latest" may always be replaced before the node reaches it. "target" stays fixed
+	// until it is reached, so that asOf still advances.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
 	// The flag "behind" is true when "target" is not nil. The flag may be read without holding mu.

@@ -42,7 +42,7 @@ func overwriteUncommittedTail(t *testing.T, guardOff bool) (committedTail bool) 
 	f.waitAllUp()
 	f.createPassports("n1", 3)
 	deposed := f.makeLeader("n1")
-	// Seal now, because a follower could not vote if it were blocked while appending a seal.
+	// Wait for the seal now. Appends are blocked below, and a follower that was stuck appending a seal could not vote.
 	f.mustSeal()
 
 	// Cut n1 off, block the others' logs, and let n1 append entries that only it has.

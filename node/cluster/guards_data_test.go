@@ -117,8 +117,8 @@ func TestWipedVoterCannotElectStaleLeader(t *testing.T) {
 }
 
 // The Raft log is truncated, and then the power fails. Each acknowledged write must survive in the durable state or in the Raft
-// log. Two guards ensure this. First, taking a snapshot flushes the state. The flush is not enough, because Raft's snapshot index
-// includes barrier entries, which the state never sees. Second, the Raft log rejects any truncation past the durable state.
+// log. Two guards ensure this: taking a snapshot flushes the state, and the Raft log rejects any truncation past the durable
+// state. The flush alone is not enough, because Raft's snapshot index includes barrier entries, which the state never sees.
 func TestLogKeepsEntriesUntilStateIsFlushed(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

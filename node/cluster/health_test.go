@@ -25,7 +25,7 @@ func TestUnhealthyFollowerStaysReadyButIsNotElected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startFaultyFleet(t, 3, 1, false, nil) // three voters, seed 1, no witnesses
 		n1 := f.makeLeader("n1")
-		time.Sleep(n1.cfg.ReportWait) // lets the leader's last report request to n2 expire
+		time.Sleep(n1.cfg.ReportWait) // n2 accepts any transfer for a while after the leader has requested its report
 		n2 := f.injectFaultUntilDetected("n2", diskLow)
 		if w := n2.HealthWarnings(); n2.CheckReady() != nil || len(w) != 1 ||
 			!strings.Contains(w[0].Error(), "unable to lead: this node's disk is nearly full") {

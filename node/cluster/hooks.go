@@ -19,7 +19,8 @@ type storageHooks struct{ c *Cluster }
 
 func (h storageHooks) DurableIndex() (uint64, error) { return h.c.data.State.DurableIndex() }
 
-// Committed implements raftlog.OwnerNode. Raft's commit index is usually ahead of the applied index, but is 0 right after a start.
+// Committed implements raftlog.OwnerNode. It returns the higher of the applied index and Raft's commit index, because the commit
+// index is 0 right after a start.
 func (h storageHooks) Committed() uint64 {
 	applied := h.c.machine.AppliedIndex()
 	if !h.c.raft.HasStarted() {

@@ -329,9 +329,9 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 }
 
 // A new leader's first AppendEntries request is empty. Its PrevLogEntry is the end of the leader's Raft log, and may be the
-// receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. The filter therefore compares
-// PrevLogEntry with the state's last applied entry instead. If they match, the filter sets PrevLogEntry to 0, which disables
-// Raft's own check. Whether or not they match, the filter caps the request's commit index at the original PrevLogEntry.
+// receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. FilteringTransport therefore
+// compares PrevLogEntry with the state's last applied entry instead. If they match, the filter sets PrevLogEntry to 0, which
+// disables Raft's own check. Whether or not they match, the filter caps the request's commit index at the original PrevLogEntry.
 func TestTruncatedEntryIsCheckedAgainstState(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.FilteringTransport

@@ -153,7 +153,7 @@ func (l *leadership) stopProposing() {
 }
 
 // Explain replaces a generic error with a more specific one if this node knows the cause. Raft's own errors do not name the
-// cause. If err reports an unknown outcome, so does the result.
+// cause. If err says that a write's outcome is unknown, the returned error says so too.
 func (l *leadership) Explain(err error) error {
 	fault := l.ownFault()
 	switch {

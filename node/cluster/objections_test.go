@@ -324,7 +324,7 @@ func TestUnpublishedCheckpointIsNotMistakenForRollback(t *testing.T) {
 					return
 				}
 
-				// Pass the witness's other responses through, because a newly elected leader consults it before signing.
+				// Until the witness has cosigned, pass its responses through, because a new leader queries it before signing.
 				maps.Copy(w.Header(), answer.Header())
 				w.WriteHeader(answer.Code)
 				_, _ = answer.Body.WriteTo(w)
