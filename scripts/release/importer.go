@@ -63,9 +63,9 @@ func (r *release) importerFiles(version string, client []file) ([]file, error) {
 	return files, nil
 }
 
-// declareImporter uses the client's compiler to generate the importer's TypeScript declarations. It writes them next to the
-// importer's modules. The client's declarations are taken from the client's tarball instead, because some of them are written by
-// hand.
+// declareImporter generates the importer's TypeScript declarations with the client's copy of tsc, and writes them next to the
+// importer's modules. It discards the declarations that tsc generates for the client. Those come from the client's tarball,
+// because some of them are written by hand.
 func (r *release) declareImporter() error {
 	types, err := filepath.Abs(filepath.Join(r.work, "types"))
 	if err != nil {

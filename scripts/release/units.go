@@ -79,7 +79,7 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		printed = description.ReplaceAllLiteralString(installed.Replace(printed), "Description=DCANN, "+s.what)
 		printed = execStart.ReplaceAllLiteralString(printed,
 			"EnvironmentFile=/etc/dcann/"+config+"\nExecStart=/usr/bin/dcann "+s.command+" --data "+data+" $OPTIONS")
-		if s.dir == "" { // a cosigner
+		if s.dir == "" { // a witness or an auditor
 			printed = writable.ReplaceAllString(printed, "$0\n"+
 				"# The server notes here that it has run, so that it does not start as a new one on an empty disk.\n"+
 				"StateDirectory=dcann-"+s.name+"-started")

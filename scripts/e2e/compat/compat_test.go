@@ -48,7 +48,7 @@ func TestRemovalsHaveUpgradeSteps(t *testing.T) {
 	}
 }
 
-// comparing returns a function that reads both versions with the callback, and returns the items that were removed.
+// comparing returns a function that calls "read" on both versions, and returns the items that only the old version has.
 func comparing(read func(*testing.T, version) surface) func(t *testing.T, before, after version) []item {
 	return func(t *testing.T, before, after version) []item {
 		promised := read(t, before)

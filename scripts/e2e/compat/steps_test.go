@@ -61,15 +61,14 @@ func (s *step) add(span string) {
 	if length < 0 {
 		length = len(words)
 	}
-	for n := min(2, length); n <= length; n++ { // add every prefix, because an argument may look like a subcommand
+	for n := min(2, length); n <= length; n++ { // add each prefix too, because the last words may be arguments
 		s.terms = append(s.terms, strings.Join(words[:n], " "))
 	}
 	s.terms = append(s.terms, term.FindAllString(strings.Join(words[length:], " "), -1)...)
 }
 
-// The method "names" reports whether the step mentions the item i. The step must write a command, route, metric or library
-// between backquotes, with nothing else between them. For a flag or a member, the step must contain the item's name, and also the
-// item's owner or parent.
+// The method "names" reports whether the step mentions the item i. A command, route, metric or library must appear alone in its
+// own pair of backquotes. For a flag or a member, the step must contain the item's name, and also its owner or parent.
 func (s step) names(i item) bool {
 	if i.name == "" {
 		return containsAny(s.spans, ownerSpellings(i.owner))

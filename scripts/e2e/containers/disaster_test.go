@@ -35,9 +35,9 @@ func found(o *operator) {
 	o.wantProof()
 }
 
-// awaitFoundersVotes waits until all members are voters. No dcann command waits for that. The command "dcann cluster found"
-// returns as soon as its own node is ready. The command "dcann cluster status --check" accepts a node that missed the first
-// election and has joined as a non-voter.
+// awaitFoundersVotes polls until all members are voters, because no dcann command waits for that: "dcann cluster found" returns
+// as soon as its own node is ready, and "dcann cluster status --check" passes even if a node missed the first election and joined
+// as a non-voter.
 func (o *operator) awaitFoundersVotes() {
 	o.t.Helper()
 	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")

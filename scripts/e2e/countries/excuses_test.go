@@ -69,8 +69,8 @@ func (x *excuses) all() []excuse {
 const (
 	// noticed is the maximum delay before a server notices that a cause has begun or ended, even on a slow machine.
 	noticed = 20 * time.Second
-	// The constant "repeated" limits how long the resolver may return a cached failure. The resolver caches a failure for a
-	// quarter of the time that the failure has lasted.
+	// The constant "repeated" is the longest time for which the resolver may repeat an error from its cache. The resolver caches
+	// an error for a quarter of the time that lookups have been failing.
 	repeated = time.Minute
 	// outage is the longest time for which an event keeps a country from serving proofs.
 	outage = 90 * time.Second
@@ -113,8 +113,8 @@ func (s situation) hit(since time.Time, causes ...cause) bool {
 	return s.has(since, homes, causes...)
 }
 
-// The method "lately" returns the time of the oldest failure that may still be in the resolver's cache. Pass the time of the last
-// successful proof. No cached failure is older than that proof, because a proof clears the cached failures.
+// The method "lately" returns the time of the oldest failure that may still be in the resolver's cache. The "proved" argument is
+// the time of the last successful proof. No cached failure is older, because a successful proof clears the cached failures.
 func (s situation) lately(proved time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{proved, s.asked.Add(-repeated)}, time.Time.Compare)
 }
@@ -156,9 +156,9 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 	case registry.CountryUnverifiable:
 		return s.has(s.lately(proved), provider, lied)
 	case registry.CountryUnreachable:
-		// An outage can begin after the resolver verifies a changed passport, but before the resolver verifies the provider. A
-		// passport also counts as changed if only its country differs, because a move may leave the sequence number unchanged.
-		// Until the source country closes the passport, both countries serve the same transfer operation.
+		// An outage can begin after the resolver verifies a changed passport, but before it verifies the provider. A new country
+		// also counts as a change, because a move may leave the sequence number unchanged: both countries serve the same transfer
+		// operation until the source country closes the passport.
 		changed := got.record.Seq > whole.record.Seq || got.country() != whole.country()
 		halfProved := got.stale && changed && got.country() == provider[0]
 		return halfProved || s.has(proved, provider, lied, providerChanged)

@@ -115,9 +115,9 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. It skips a
-// watcher that has no result yet, if that watcher's resolver has the default zone refresh interval. Such a resolver may take a
-// minute to learn of a new country.
+// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. A resolver
+// with the default zone refresh interval may take a minute to learn of a new country. await therefore skips that resolver's
+// watcher of a new country until the watcher has had its first result.
 func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {

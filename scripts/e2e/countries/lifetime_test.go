@@ -351,7 +351,7 @@ func (f *lifetime) restoreAfterRotation() {
 		f.Must(fmt.Errorf("zone status does not blame the policy:\n%s", status))
 	}
 
-	// The policy cannot be verified now, so the operator names the withdrawn key.
+	// The registry's policy cannot be verified yet, so the operator must name the withdrawn key with --drop-key.
 	f.decide("--country %s", f.entry("--drop-key xa/stolen.pem"))
 	f.lookups.noteDecision()
 	f.expectRefused(f.waiting, "would revive")

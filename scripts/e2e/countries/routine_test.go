@@ -23,9 +23,8 @@ import (
 
 // stopCosigners stops a witness and the auditor for more than 30 s. After that time, leaders publish without a cosigner quorum.
 //
-// The country that runs the witness does not need that witness, so it lacks only the auditor's cosignature. The other countries
-// lack both cosignatures. The auditor restarts 3 s before the witness, so for a moment those countries lack only the witness's
-// cosignature.
+// The country that runs the witness does not need that witness's cosignature, so it lacks only the auditor's. The other countries
+// lack both cosignatures. The auditor restarts 3 s before the witness, so for a moment they lack only the witness's.
 func (a *attack) stopCosigners(witness, auditor *process) {
 	witness.Kill()
 	a.killed(34*time.Second, nil, auditor)

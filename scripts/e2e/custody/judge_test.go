@@ -101,7 +101,7 @@ func (f *file) judge(found digest) (*write, *failure) {
 // The method settle drops the writes after w, so that later audits expect the content that was just observed.
 func (f *file) settle(w *write) {
 	f.writes = f.writes[:slices.Index(f.writes, w)+1]
-	w.acked = w.acked || w.content != absent // an unacknowledged delete may be missing from the revocation journal
+	w.acked = w.acked || w.content != absent // a delete stays unacknowledged: the revocation journal may lack it
 }
 
 // The method excuse marks a rolled-back write as lost if the wallet has warned of lost writes in an overlapping time span.

@@ -319,9 +319,9 @@ func (r *run) rollBackStore(v *vault) {
 	lose()
 	v.willRollBack = false
 
-	// Check the companies' access first, because the wallet would resend a lost revocation. The gate that committed the
-	// revocation must never honour the grant. The vault's other gates may honour the grant for a while, as documented. They must
-	// stop once the committing gate has compared its revocation journal with the store.
+	// Check the companies' access before running the wallet, which would resend a lost revocation. The gate that committed the
+	// revocation must never honour the grant. As documented, the vault's other gates may honour it, but only until the committing
+	// gate has compared its revocation journal with the store.
 	if ended.by != nil {
 		v.serving.Store(ended.by)
 		r.expectRefused(ended, readAfterLoss)

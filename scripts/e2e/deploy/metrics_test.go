@@ -148,7 +148,7 @@ func (p prometheus) fits(expr, text, gateAPI string) error {
 		}
 	}
 
-	// A label that is shown must survive every grouping.
+	// Every "by" or "on" clause must keep each label that the text displays.
 	for _, label := range shown.FindAllStringSubmatch(text, -1) {
 		for _, kept := range grouping.FindAllStringSubmatch(expr, -1) {
 			if !slices.Contains(strings.Split(kept[1], ", "), label[1]) {

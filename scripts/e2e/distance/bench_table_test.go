@@ -106,8 +106,8 @@ func (k *tableKeeper) pause() {
 	}
 }
 
-// The method change updates each person's passport once, creates the same number of new passports, and waits until all writes are
-// published.
+// The method change updates each person's passport once, while creating new passports at the same rate. It then waits until all
+// writes are published.
 func (b *bench) change(people []*distance.Person) {
 	stop := b.country.StartWriteLoad(customerChanges)
 	b.AtRate(customerChanges, len(people), func(i int) { people[i].RemoveAuthKey() })

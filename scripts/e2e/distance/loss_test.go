@@ -50,7 +50,7 @@ func (r *run) withResolver(scene func(*Server)) {
 }
 
 // lookUpOver requires nearly all lookups over the link to succeed. A few may fail, because repeated packet loss makes a lookup
-// miss its deadline. With a single connection, a third or more would fail.
+// miss its deadline. If the resolver used only one connection to the registry, a third or more would fail.
 func (r *run) lookUpOver(what string, link Link, resolver *Server, ids []registry.ID) {
 	resolver.Site.SetLinks(link)
 	what = fmt.Sprintf("%s, %d lookups a second at %v%% loss", what, LookupRate, link.Loss)

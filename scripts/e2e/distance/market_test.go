@@ -25,9 +25,8 @@ const (
 	receipt = "one pot of tea"
 )
 
-// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All three must be registered in the same
-// country, xa. The reason is that every site has a private address, and a wallet refuses to follow a referral to another
-// country's private address.
+// addGateAndConnector adds a vault, a shop and their customer, each at its own site. All three must be registered in country xa,
+// because every site has a private address, and a wallet refuses to follow a referral to another country's private address.
 func (r *run) addGateAndConnector() {
 	// Use HTTP/2, as wallets and browsers do. An HTTP/1.1 server closes a connection on which no header arrives in time. The
 	// client may reuse such a connection just as the server closes it, and net/http does not retry a POST or PUT.

@@ -210,8 +210,8 @@ func (r *tableRun) restore(c *Country, backup string) {
 	board.Run("zone publish --dir zone --key online.pem 2.json")
 }
 
-// checkPace checks that the resolver never rate-limited the recipe. It also checks how many lookups the recipe has recorded. That
-// count reveals a missing throttle, even on a machine that is too slow to reach the resolver's limit.
+// checkPace checks that the resolver never rate-limited the recipe, and that the recipe stayed within its own rate limit. The
+// second check reveals a missing throttle even on a machine that is too slow to reach the resolver's limit.
 func (r *tableRun) checkPace() {
 	lookups := r.table.Count("lookups")
 	allowed := recipeBurst + int(recipeRate*time.Since(r.began).Seconds())

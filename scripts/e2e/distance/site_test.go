@@ -119,7 +119,7 @@ func (s *Site) dial(ctx context.Context, network, address string) (conn net.Conn
 	for _, other := range s.world.sites {
 		address = strings.Replace(address, other.host(), other.address.String(), 1)
 	}
-	// Require an IP address, so that the dialer creates its socket on the calling thread.
+	// Require an IP address, so that the dialer creates its socket on the calling thread, which enters the site's namespace.
 	if _, err := netip.ParseAddrPort(address); err != nil {
 		return nil, fmt.Errorf("%s is not the address of a site", address)
 	}

@@ -103,7 +103,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen 
 func (a *attackers) stop() (done attackReport, err error) {
 	defer a.process.Close()
 	_ = a.input.Close() // already closed if the process has ended
-	// At idle priority, the process may take longer to exit than the Wait method allows. Wait without a timeout first.
+	// At idle priority, the process may take longer to exit than WaitForExitCode allows, so first wait without a timeout.
 	<-a.process.Done()
 	if a.process.WaitForExitCode() != 0 {
 		return done, errors.New(a.process.Describe())

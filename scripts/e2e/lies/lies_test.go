@@ -113,7 +113,7 @@ var lies = []lie{
 			r.SetStrandAccepted(false)
 			s.honest(r)
 			r.CopyMapFrom(accepted)
-			// Without the auditor in its quorum, the company can detect the lie only from its stored state.
+			// Drop the auditor from the company's quorum, so that the company has to detect the lie from its own stored state.
 			s.requireQuorum(company, string(witness))
 			return r.SealAndSnapshot()
 		},

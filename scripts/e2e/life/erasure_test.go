@@ -125,8 +125,8 @@ func applyDueErasures(c *country) error {
 	return nil
 }
 
-// checkFiles fails the run if a node's files contain an erased secret. If a secret that was not erased is missing from the files,
-// checkFiles only returns an error.
+// checkFiles fails the run if a node's files contain an erased secret. If the scan misses a secret that was not erased,
+// checkFiles returns an error instead, so that the caller can retry.
 func checkFiles(c *country, files *scanner, n *fleet.Node) error {
 	found, err := files.scan(n.DataDir())
 	if err != nil {

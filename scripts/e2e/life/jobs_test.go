@@ -17,7 +17,7 @@ import (
 )
 
 // This file has the operator's routine jobs, which operator.work schedules. In this package's identifiers, "copy" means a
-// snapshot. The leader sends such a snapshot of the whole state to a node.
+// snapshot of the whole state that the leader sends to a node.
 
 func (o *operator) restartFollower(random *rand.Rand) error {
 	return o.outage(func() error {

@@ -84,7 +84,7 @@ func playRoutineAndDisaster(t *testing.T) {
 	operator.work()
 	archive := newArchive(operator, bucket)
 	archive.loseBucket(people)
-	olderBackup := archive.newestBackup() // from here on, the change files have no gap
+	olderBackup := archive.newestBackup() // the change files cover every write after this backup
 	practice := archive.startTestRestore()
 	archive.breakOneChain()
 	endTraffic()

@@ -80,7 +80,7 @@ func (p *person) signUp() error {
 	return p.submit([]byte(statement.Compact()))
 }
 
-// addKey adds a grant key. The key and the strand must stay in the nodes' files, so their erasure time is zero.
+// addKey adds a grant key. It records the key and the strand with a zero erasure time, because both must stay on disk.
 func (p *person) addKey() error {
 	key := testkit.Key().Public()
 	err := p.update(func(d *wallet.Draft) error { return wallet.AddKey(d.Record, registry.UseGrant, "", key.Multikey()) })

@@ -34,8 +34,8 @@ const wallet = "https://wallet.example/"
 // This table has an example shop for each OpenID Connect library.
 var clients = []struct {
 	name, program, source, callback string
-	// tryStolenCode is set for libraries that have only one defence: passport-openidconnect uses only a nonce, and Auth.js uses
-	// only PKCE.
+	// tryStolenCode is set for libraries with only one defence against a stolen authorization code: passport-openidconnect uses
+	// only a nonce, and Auth.js uses only PKCE.
 	tryStolenCode bool
 }{
 	{name: "passport-openidconnect", program: "node", source: "shop.mjs", callback: "/callback", tryStolenCode: true},

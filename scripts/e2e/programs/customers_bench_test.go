@@ -160,8 +160,8 @@ func (c *crowd) scheduleScan() {
 	})
 }
 
-// scheduleRechecks queues a recheck of every grant at once. Normally only paused grants get this hourly check, but here the
-// grants stay readable.
+// scheduleRechecks queues a recheck of every grant at once. Normally the connector does this hourly check only for paused grants.
+// Here the grants are not paused, so the application can keep reading.
 func (c *crowd) scheduleRechecks() {
 	c.restartWithJobs(func(due time.Time) (jobs []customers.Job) {
 		prefix := "grant/" + string(c.provider) + "/"

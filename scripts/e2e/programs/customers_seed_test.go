@@ -212,8 +212,8 @@ func (s *server) putRows(rows []row) {
 	rogue.Must(conn.CopyFrom(s.T.Context(), pgx.Identifier{"dcann_gate_rows"}, []string{"key", "value"}, values))
 }
 
-// The function update changes an embedded store in small transactions. Large ones would leave free pages, which hide later
-// growth.
+// The function update changes an embedded store in small transactions. Large transactions would leave many free pages, and later
+// writes would reuse those pages, which would hide the store's growth.
 func update[T any](s *server, items []T, write func(storage.Tx, T) error) {
 	store := s.openStore()
 	defer store.Close()

@@ -96,8 +96,8 @@ func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	front.failResumes.Store(false)
 	j.run("the next run retries", "", "eve")
 
-	// The restore loses a receipt that the jobs have read. The revocation journal brings back Fay's revocation. It cannot bring
-	// back Joe's grant or Kim's renewed grant, because the journal holds only the IDs of grants.
+	// The restore loses a receipt that the jobs have read. The gate replays Fay's revocation from the revocation journal. Joe's
+	// grant and Kim's renewed grant postdate the backup and stay lost, because the journal holds only the IDs of grants.
 	s.shell(t, `dcann gate backup --data own --admin unix:own.sock --revocations own.journal --to own.backup`)
 	j.add("joe", own)
 	j.run("a grant after the backup", "joe", "")

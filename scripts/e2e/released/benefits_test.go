@@ -190,8 +190,8 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 		s.Must(os.CopyFS(s.Path(copyTo), os.DirFS(s.Path("club"))))
 	}
 
-	// Make the old release write three data directories. It writes the first before the table is published, and the second
-	// afterwards. The third directory contains only the marker file "published".
+	// Make the old release write three data directories: "unpublished" from before the table is published, "club" from
+	// afterwards, and "marker", which has the marker file "published" but no database.
 	serve("club")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()

@@ -106,7 +106,7 @@ func (s *site) unpack(file string) {
 			moved = s.moveAddresses()
 		case ext == ".yaml" || filepath.Base(name) == "trust.txt":
 			s.Must(os.WriteFile(s.Path(name), []byte(moved.Replace(string(content))), 0o600))
-		default: // a Raft log is mostly zeros, which need not be written
+		default: // a Raft log is mostly zeros, so leave out trailing zeros and restore the size with Truncate
 			s.Must(os.WriteFile(s.Path(name), bytes.TrimRight(content, "\x00"), 0o600))
 			s.Must(os.Truncate(s.Path(name), int64(len(content))))
 		}

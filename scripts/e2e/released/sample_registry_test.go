@@ -131,7 +131,7 @@ func openRegistry(s *site) {
 	if s.releaseAtLeast("a74ec59") {
 		backup = "--identity backup-key.txt xa.backup.age"
 	}
-	if !s.releaseAtLeast("2f6334b") { // the node has a checkpoint key by now, but this backup has no checkpoint
+	if !s.releaseAtLeast("2f6334b") { // this backup has no checkpoint to verify with the node's checkpoint key
 		backup = "--unverified xa.backup"
 	}
 
@@ -167,7 +167,7 @@ func (s *site) openWallets() {
 		s.Run("sign --yes --key sealed.pem --out signed.txt change.json")
 		s.Run("submit signed.txt")
 		frank := s.text("frank")
-		// The command can see the change only if it reads the stored state.
+		// "dcann watch" can report Frank's change only if it reads the state that the old release stored in watched.db.
 		s.ExpectOutput(frank, "watch --trust trust.txt --answers --until-now --state watched.db %s", frank)
 		s.Run("wallet import --wallet imported wallet.age")
 		s.ExpectOutput(s.text("erin"), "passport show --wallet imported")

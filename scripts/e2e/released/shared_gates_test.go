@@ -19,9 +19,9 @@ import (
 // shopToken returns a new token from the gate at the provider's endpoint.
 func (s *site) shopToken() string { return s.Run("token --key shop-sign.pem second.grant") }
 
-// checkToken sends a token to a gate, and returns an error unless the response has the given status. The gate is identified by
-// its /readyz URL. The request is for a file outside the grant. A gate that has the token's secret responds with 403, and any
-// other gate with 401.
+// checkToken sends a token to the gate with the given /readyz URL, and returns an error unless the response has the given status.
+// It requests a file outside the grant, so the status shows whether the gate knows the token's secret: 403 if it does, and 401 if
+// it does not.
 func (s *site) checkToken(readyz, token string, status int) error {
 	r, err := http.NewRequestWithContext(s.T.Context(), http.MethodGet, strings.Replace(readyz, "dcann/readyz", "s/other/file", 1), nil)
 	s.Must(err)

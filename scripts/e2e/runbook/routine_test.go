@@ -183,7 +183,7 @@ func procedureRollingRestart(t *testing.T) {
 		if r.Code == 0 || d.servers["n1"].process() != before {
 			t.Fatalf("n1 was restarted while n3 was down:\n%s", r.Stdout)
 		}
-		// During an election, the command refuses for another reason, so retry until it gives this one.
+		// During an election, the command fails with a different message, so retry until it prints the expected message.
 		return strings.Contains(r.Stdout, "do not stop n1 now")
 	})
 	d.start("n3")

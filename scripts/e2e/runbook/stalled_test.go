@@ -144,7 +144,7 @@ func TestLeaderWithStalledDiskExitsAndRecovers(t *testing.T) {
 	if err := stalled.FreezeDisk(); err != nil {
 		t.Fatal(err)
 	}
-	var asking sync.WaitGroup // an idle leader writes nothing, so it would not notice the stall
+	var asking sync.WaitGroup // send the leader a write, because an idle leader would not notice the stall
 	request, giveUp := context.WithCancel(ctx)
 	asking.Go(func() { _, _ = createAt(request, stalled) })
 	defer asking.Wait()

@@ -67,9 +67,9 @@ func rolledBack(ctx context.Context, l *lane) error {
 // second, and can detect a rollback only if the restored data is older than the last exchange.
 const progressExchangeMillis = 4000
 
-// rollBackTogether rolls n back, so that some acknowledged writes survive on only one voter. It then starts the two voters that
-// lack those writes, including n. If n voted, these two would form a quorum, and the writes would be lost. The remaining nodes
-// start last.
+// rollBackTogether kills a second voter, so that it misses some acknowledged writes. It then kills all nodes and rolls n back,
+// which leaves those writes on only one voter. It restarts n and the second voter before the other nodes. If n did not detect its
+// rollback and voted, these two would form a quorum, and the writes would be lost.
 func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
 	others := l.others(n)
 	behind := others[l.random.IntN(len(others))]
