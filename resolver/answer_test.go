@@ -29,9 +29,9 @@ func (f *fixture) rewriteAnswer(id registry.ID, pairs ...string) {
 	rogue.Must(0, s.Update(Answers, s.answerKey(id), func([]byte) []byte { return encoder.EncodeAll(text, raw[:at:at]) }))
 }
 
-// The field "v" is a cached answer's format version. An answer in another format is not served, even during an outage. Release
-// 2f6334b did not cache accredited uses. If the resolver served an answer cached by that release, a gate would refuse a use for
-// which the company is accredited.
+// The field "v" is a cached answer's format version. An answer in another format is not served, even during an outage. For
+// example, answers cached by release 2f6334b lack accredited uses. If the resolver served such an answer, a gate would refuse a
+// use for which the company is accredited.
 func TestCachedAnswerInOtherFormatIsRefetched(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{``, `,"v":2`} {

@@ -105,8 +105,9 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 	return c.fetcher.followers.withWatch(q.After, a.clone().withZoneStatus(reg), reg), nil
 }
 
-// limitWait returns the context in which a caller waits for its fetch. A single lookup fails fast during a confirmed outage. A
-// lookup in a batch keeps waiting, because the batch's last retry must find out whether the outage has ended.
+// limitWait returns the context in which a caller waits for its fetch. During a confirmed outage, a single lookup gives up early
+// if the breaker's probe gets no response. A lookup in a batch waits for the result, because the batch's last retry must find out
+// whether the outage has ended.
 func (q Query) limitWait(ctx context.Context, t *transport.CountryState, reg Registry) (_ context.Context, stop func()) {
 	switch {
 	case q.Silence > 0:

@@ -14,8 +14,8 @@ import (
 // startFetch starts a fetch for a query, or joins another caller's fetch. It fails only if Query.Miss returns an error.
 func (c *answerCache) startFetch(ctx context.Context, country registry.Country, id registry.ID, reg Registry,
 	q Query) (*flight.Flight[*answer], error) {
-	// A Fresh lookup in a batch does not share its fetch. The batch may have prefetched the bundle before a second Fresh lookup
-	// began. That bundle would be too old for the second lookup.
+	// A Fresh lookup in a batch does not share its fetch, because the fetch may use a prefetched bundle. That bundle could
+	// predate another Fresh lookup that joins the fetch, and so be too old for it.
 	sharesFresh := q.Fresh && q.Batch == nil
 	if sharesFresh {
 		if next := c.fresh.QueuedFlight(c.fetchName(country, id, reg, q)); next != nil {
@@ -98,7 +98,7 @@ func mayBeOldTrust(failure *Error) bool {
 // an outage, a partial answer replaces it only if the record or its strands have changed.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, requested bool) {
-		replacesNothing := !requested && a.Due == nil // Due is set if the answer raises the counts of a known record
+		replacesNothing := !requested && a.Due == nil // Due is nil if the record is unchanged, or proved for the first time
 		if c.options.Refresh <= 0 || replacesNothing {
 			return
 		}
@@ -121,8 +121,8 @@ func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation
 			}
 
 			kept := *a
-			// A zero sum never matches the stored counts. The answer therefore serves only as a fallback, with its strands
-			// withheld.
+			// Store a partial answer with a sum of zero, which never matches the stored counts. The answer is then served only
+			// during an outage, with its strands withheld.
 			if a.partial {
 				kept.countSum = 0
 				kept.Extensible = nil
@@ -155,7 +155,7 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return err
 	})
 
-	// The record itself is valid. Its answer therefore stays cached, with the affected strand withheld.
+	// The loss affects only a strand or its provider. The record's answer therefore stays cached, with that strand withheld.
 	if failure == nil && found.lost {
 		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
 			"a change to a strand or its provider was lost when the registry was restored. "+

@@ -106,7 +106,7 @@ func (c *answerCache) extend(a *answer, changes logChanges) {
 	if changes.state.polled.After(a.fetched) {
 		a.fetched = changes.state.polled
 	}
-	// The log has no leaf for the end of a recovery window, so clear FinalAt here.
+	// Clear FinalAt once the recovery window has ended. No leaf marks that end, so it does not invalidate the answer.
 	if a.FinalAt < a.Proof.AsOf {
 		a.FinalAt = 0
 	}

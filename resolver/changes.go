@@ -76,7 +76,7 @@ func (r *Resolver) changesAfter(after Cursor) (wire.Changes, Cursor) {
 			pos = end
 		case inTable:
 			var kept bool
-			if keys, pos, kept = state.changesSince(pos, room); !kept { // the next call lists the country in Recheck
+			if keys, pos, kept = state.changesSince(pos, room); !kept { // the leaves are gone, so the next call sets Recheck
 				changes.More = true
 				continue
 			}
@@ -112,8 +112,8 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 }
 
 // newestChanges returns the subjects of the newest leaves, up to the given limit. It reads only the leaves that are still in the
-// table, starting at the log size "after". The returned subjects are known to have changed. The caller can recheck them first,
-// because rechecking a whole country is slow.
+// table, starting at the log size "after". Rechecking a whole country is slow, so this list lets the caller start with the
+// subjects that are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.SummarizeChanges().From)
 	if after == 0 || from >= f.proof.Size {
@@ -141,7 +141,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 	}
 
 	end := state.position
-	// Read the facts before calling state.contradicts, so that the call sees every leaf that the facts cover.
+	// The table grows concurrently. Summarise it first, so that state.contradicts sees every leaf that the summary covers.
 	facts := state.table.SummarizeChanges()
 	if pos.Log != end.Log || state.contradicts(pos) {
 		if pos.Content.LastLeafUnixSeconds() > end.Content.LastLeafUnixSeconds() { // another resolver has already seen a restore, a rollback or new keys
@@ -155,7 +155,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 		return notYetKnown
 	}
 
-	last := pos.Size - 1 // this leaf shows whether pos is on the same branch of the log
+	last := pos.Size - 1 // the table needs this leaf to check that pos is on the same branch of the log
 	switch {
 	case follow.ChangeStatusSince(facts, pos.Size) == follow.Unknown: // a later leaf may affect every answer
 		return lostTrack

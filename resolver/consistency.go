@@ -158,8 +158,8 @@ func (l *lookup) diagnose(ctx context.Context, s proof.Sealed, refusal error) er
 		}
 	}
 
-	// Prefer the comparison's error if it suggests misbehaviour, or if the node lags. A node that is partitioned from its cluster
-	// lacks the newer tiles, and cannot prove consistency. That failure counts as an outage.
+	// Prefer the error from the checkpoint comparison if it suggests misbehaviour, or if the node lags. A lagging node may be
+	// partitioned from its cluster, and lack the tiles to prove consistency. Its failure must be reported as an outage.
 	if err != nil && (behind || classify(err).Kind == Unverifiable) {
 		return err
 	}

@@ -161,8 +161,8 @@ func busySlowRegistry(r *run) {
 	}
 }
 
-// The retry budget limits attempts at other nodes. A period of slow responses uses up that budget, and the later lookups are too
-// few to refill it. The resolver must still fail over when a node hangs.
+// The hedging budget limits attempts at other nodes. A period of slow responses uses up that budget, and the later lookups are
+// too few to refill it. The resolver must still fail over when a node hangs.
 func TestFailoverStillWorksAfterPeriodOfSlowResponses(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()
@@ -298,8 +298,9 @@ func longRetryAfter(r *run) {
 	r.refuseBriefly(pick(r.random, 15, 45, 600, 86400))
 }
 
-// The resolver must recover soon after the 429 responses stop, even if their Retry-After was long. No caller's deadline ends the
-// wait here. In a server, the circuit breaker's probe runs in the background. With the library, the caller sets no deadline.
+// The resolver must recover soon after the 429 responses stop, even if their Retry-After was long. It cannot rely on a caller's
+// deadline to cut that wait short: a server runs the circuit breaker's probe in the background, and the library's caller sets no
+// deadline here.
 func TestLookupsRecoverSoonAfterRateLimitingEnds(t *testing.T) {
 	t.Parallel()
 	resolver.InitZstdCoders()

@@ -183,7 +183,7 @@ func (r *run) wantRecovery(end time.Time) {
 	r.idle()
 	r.wantResults(r.load(5*time.Second, 0), time.Minute)
 
-	// Stale results may have been served while the probe ran.
+	// The lookups above may have got stale results while the breaker's probe ran. After a pause, results must be fresh.
 	time.Sleep(5 * time.Second)
 	if c := r.lookUpWithRetries(r.customers[:2], 0); c.err != nil || c.stale {
 		r.Errorf("after the recovery, %s", c)
@@ -252,7 +252,7 @@ func newAddress(r *run) {
 func slowNodes(r *run) {
 	burst := 15
 	if r.foreignProvider {
-		burst += 10 // the provider's country has its own two budgets
+		burst += 10 // the provider's country has two hedging budgets of its own, each with a burst of 5
 	}
 	r.workload = pick(r.random, steady, mixed)
 	r.startWarm()

@@ -69,8 +69,8 @@ func (d Dir) Check() error {
 	return d.each(Logs, s.checkLog)
 }
 
-// checkLog validates a value in Logs. Such a value has one of three types. For a rollback.CurrentLog, checkLog also validates the
-// country's stored entry counts for the root zone and the policy.
+// checkLog validates a value in Logs, which is a "largestCheckpoint", a rollback.CurrentLog or a "removals". For a CurrentLog,
+// checkLog also validates the country's stored entry counts for the root zone and the policy.
 func (s countryStore) checkLog(k Key) error {
 	var value struct {
 		largestCheckpoint

@@ -183,7 +183,7 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 			f.wantError(unknownID("xz", i), Unreachable, "")
 		}
 
-		// A day has 1,440 minutes.
+		// Expect about one request per minute, and a day has 1,440 minutes.
 		if n := requests.Load(); n > 1450 || n < 1400 {
 			f.Errorf("%d requests, want about one for the two lookups of each minute", n)
 		}

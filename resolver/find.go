@@ -267,10 +267,10 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 	return transfers
 }
 
-// closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is a
-// timestamp: the time of the restore that began the timeline. The result is therefore the newest timeline that had begun when the
-// passport was closed. If the history was purged, or if a wrong clock has put the current timeline number in the future, the
-// result is the current timeline number.
+// closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is the
+// time of the restore that began the timeline, so the result is the largest number that is not after the closing time. If the
+// history was purged, or if a wrong clock has put the current timeline number in the future, the result is the current timeline
+// number.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {

@@ -23,8 +23,8 @@ const (
 	backfillTimeout = 2 * pollEvery
 	backfillPause   = time.Minute // backoff after a failed backfill
 
-	// nextNodeEvery is how often the follower switches nodes. A cached answer is refetched once a day. Those fetches should not
-	// all go to one node, because a node can hide a public strand without any trace in the log.
+	// nextNodeEvery is how often the follower switches the country's preferred node. A node can hide a public strand without any
+	// trace in the log, so the daily refetches of a cached answer should not all go to the same node.
 	nextNodeEvery = time.Hour
 )
 
@@ -49,7 +49,7 @@ type followed struct {
 	table *follow.LastChangeTable // nil before the first poll
 	reg   Registry                // the trusted keys with which the table was verified
 	head  proof.Checkpoint        // the newest verified checkpoint
-	// The field "end" is the log up to the last leaf that was read. While the follower catches up, that log is shorter than
+	// The field "end" is the part of the log that has been read so far. While the follower catches up, its size is less than
 	// head.Size.
 	end merkle.Log
 

@@ -32,7 +32,7 @@ func (l *lookup) askWitnessesEarly() {
 }
 
 // askProvidersEarly starts fetching the first few providers that the unverified bundle b names. It does so only at the first
-// contact with a country, because verifying b must then wait for tiles.
+// contact with a country. Verifying b must then wait for tiles, and the providers can be fetched during that wait.
 func (l *lookup) askProvidersEarly(b *proof.Bundle) {
 	if l.earlyProviders == nil || l.proved.contacted.Load() {
 		return

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This method restarts the resolver with one witness for each handler.
+// The method witnessed adds one witness per handler to the trust file, and restarts the resolver.
 func (d *distant) witnessed(witnesses ...http.Handler) {
 	for i, h := range witnesses {
 		name := fmt.Sprint("witness", i)

@@ -26,7 +26,8 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		return a, nil
 	}
 
-	// Close the breaker now. Other callers may be waiting for this probe, and should not have to wait for the providers too.
+	// Close the circuit breaker now. If this fetch is the breaker's probe, other callers are waiting for it, and should not have
+	// to wait for the providers too.
 	l.nodeTransport.reached()
 	for some := range slices.Chunk(providers, providersAtOnce) {
 		if err := l.proveProviders(ctx, a, some); err != nil {

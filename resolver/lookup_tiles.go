@@ -69,8 +69,8 @@ func (c *proofCache) addTiles(of proof.Checkpoint, tiles tileSet) {
 	c.recentTiles = append(c.recentTiles, checkpointTiles{of, tiles})
 }
 
-// extendsByTiles reports whether cached tiles prove that the larger log extends the smaller one. The proof goes through an
-// intermediate checkpoint that the larger log is known to extend.
+// extendsByTiles reports whether cached tiles prove that the larger log extends the smaller one. It looks for an intermediate
+// checkpoint that the larger log is known to extend, and whose cached tiles show that it extends the smaller log.
 //
 // While a lookup waits for tiles, another lookup may store a new checkpoint. The first lookup must then compare its own
 // checkpoint with the new one too. With extendsByTiles, that comparison needs no further round trip.

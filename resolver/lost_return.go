@@ -33,7 +33,7 @@ func (r *Resolver) checkMoves(ctx context.Context, a *answer, sources []*answer,
 		return err
 	}
 
-	// A cached answer has no history, so the record is proved again.
+	// Fetch the record again, because the check against the mark needs the history, which a cached answer lacks.
 	again := Query{Fresh: true, Linearizable: q.Linearizable, Late: q.Late, Since: since, Miss: q.Miss, Silence: q.Silence, Stamp: q.Stamp}
 	repaired, err := r.answers.get(ctx, a.country, a.ID, again, 0)
 	if err == nil && repaired.Head != a.Head {

@@ -134,8 +134,8 @@ func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, change
 		return s.raiseMark(key, mark)
 	}
 
-	// The mark of an unchanged record must still be written if an earlier release proved the record, or if a recovery window has
-	// ended. Ignore errors, so that the record resolves even when the disk is full.
+	// The record is unchanged, but its stored mark may be missing or outdated: an earlier release may have proved the record, or
+	// a recovery window may have ended. Ignore errors, so that the record resolves even when the disk is full.
 	if old, _ := s.Get(Counts, key); !bytes.Equal(old, mark.Bytes()) {
 		_ = s.raiseMark(key, mark)
 	}

@@ -149,7 +149,7 @@ func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
 			f.mustResolve(f.Alice)
 			f.advance(DefaultRefresh)
 
-			// The missing cosignature must not make this look like an outage.
+			// The tampered response also lacks the auditor's cosignature. That must not make the failure look like an outage.
 			misbehave(f, earlier)
 			f.wantError(f.Alice, Unverifiable, want)
 			f.node.Close()

@@ -205,7 +205,7 @@ func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering 
 		return covering
 	}
 
-	// Start further groups only if they can be full-sized, and only if the network link is slower than the caller.
+	// Start further groups only if this lookup has to wait for its bundle, and there is enough credit for a full-sized group.
 	hasToWait := covering != nil && !covering.isDone()
 	for hasToWait && q.credit >= q.pace.Size && !q.saturatesLink() {
 		if !r.startGroup(at, q.groups[len(q.groups)-1].to, reg, fresh) {
@@ -357,8 +357,8 @@ func (r *prefetcher) close() {
 	r.running.Wait()
 }
 
-// takePrefetched returns the bundle that was prefetched for this lookup. It returns nil if the lookup's node would return a
-// different bundle for q. Every call after the first also returns nil.
+// takePrefetched returns the bundle that was prefetched for this lookup. It returns nil if that bundle cannot replace a request
+// for q, for example because it came from another node. Every call after the first also returns nil.
 func (l *lookup) takePrefetched(id registry.ID, q proof.Query) *proof.Bundle {
 	p := l.prefetch
 	l.prefetch = prefetched{}

@@ -99,7 +99,7 @@ func (s countryStore) recordRemovals(ctx context.Context, h *proof.History,
 			return nil, err
 		}
 
-		// Skip the write if nothing has changed. Without any removed key, the length alone is not worth storing.
+		// Skip the write if nothing has changed. The number of policies is stored only once a key has been removed.
 		if maps.Equal(next.Keys, known.Keys) && (len(next.Keys) == 0 || next.Policies == known.Policies) {
 			return nil, nil
 		}

@@ -95,7 +95,8 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 // the provider's last statement. That time is included only if the statement is verified, or comes from a foreign
 // provider and so cannot be verified here.
 //
-// The policy's count restarts after a restore. Keys that a lost policy removed are still rejected: see removedkeys.go.
+// The policy has the kind Countrywide, so its count in a restored log is accepted even if it is lower. Keys that a lost policy
+// removed are still rejected: see removedkeys.go.
 func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (map[merkle.Key]rollback.Kind, map[merkle.Key]uint64) {
 	iats := map[merkle.Key]uint64{}
 	kinds := map[merkle.Key]rollback.Kind{

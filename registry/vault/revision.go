@@ -9,7 +9,8 @@ import (
 const HeaderRevision = "Dcann-Revision"
 
 // Revision orders the versions of a file at an upstream, because the upstream's own timestamps are unreliable after a restore
-// (apps/FORMAT.md, "Files"). Within a series, each version overwrote the previous one. The zero value is an unknown revision.
+// (apps/FORMAT.md, "Files"). Number increases with each write by the gate. A new Series begins if anything else has changed the
+// file since the gate's last write. The zero value is an unknown revision.
 type Revision struct {
 	Series string `json:"series"`
 	Number int64  `json:"number"`

@@ -152,7 +152,7 @@ func (s *Session) Disclose(ctx context.Context, strandID, disclosure string) (Pl
 }
 
 func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Place, _ error) {
-	if HasFolders(r.Invitation) { // the invitation may be for another vault, so do not send it to this one
+	if HasFolders(r.Invitation) { // such an invitation needs Redeem; do not send it, since it may be for another vault
 		return p, ErrHasFolders
 	}
 

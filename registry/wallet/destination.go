@@ -130,10 +130,10 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 	return b, err
 }
 
-// erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased. An erasure
-// leaves no history to compare. The result is therefore false if the passport has lived in "to" before, and the registry of "to"
-// has been restored since that stay. In that case, the erased record may date from the earlier stay. The bundle "home" may be
-// nil.
+// erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased. The
+// argument "home" is the bundle from the passport's current country, and may be nil. The result is false if the passport has
+// lived in "to" before, and that registry has been restored since. The erased record may then date from the earlier stay, and an
+// erasure leaves no history that could rule this out.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false
@@ -147,9 +147,9 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	return !left || home.Country() == to && home.Seal.Epoch == closing.Seal.Epoch
 }
 
-// hasMove reports whether a passport's history includes the move that the source has closed. The history comes from "home", the
-// bundle from the passport's current country. The source may have lost a move in a restore, and then closed the passport again.
-// In that case it is enough if the history includes the original move.
+// hasMove reports whether a passport's history includes the move for which the source closed the passport. The history comes from
+// "home", the bundle from the passport's current country. The source may have lost a move in a restore, and then closed the
+// passport again. In that case it is enough if the history includes the original move.
 func hasMove(home, closed *proof.Bundle, to registry.Country) bool {
 	if _, lost := leftBeforeRestore(home, closed); lost || erasedAfterArrival(home, closed, to) {
 		return true

@@ -31,9 +31,9 @@ type Loss struct {
 	needs   repair.NeededRepairs
 }
 
-// lossIn compares a new proof with the saved proof. It can report a Loss only if the registry was restored between the two
-// proofs. The saved proof must also verify, because the lost changes cannot be signed again without it. In all other cases the
-// result is nil.
+// lossIn compares a new proof with the saved proof, and returns the changes that the registry has lost. It returns nil unless the
+// registry was restored between the two proofs. It also returns nil if the saved proof fails verification, because the lost
+// changes cannot be signed again without that proof.
 func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 	kept := t.Kept.Proof
 	if kept == nil || kept.Country() != t.Bundle.Country() || kept.Seal.Epoch >= t.Answer.Epoch {
@@ -67,7 +67,7 @@ func (w *Wallet) lossIn(id registry.ID, t Proved) *Loss {
 		}
 	}
 
-	// An erased record shows no operations, not even the erasure.
+	// An erased record has no history. It therefore lacks even this wallet's own erase operation, but that is not a loss.
 	if t.Answer.Record(id).Status() == registry.Erased && t.Kept.madeErasure() {
 		return l
 	}

@@ -45,9 +45,9 @@ func FetchClosing(privateStrands []registry.Disclosure,
 	return c, err
 }
 
-// LeaveBehind removes the providers' statements about these strands from c.Pages. The destination logs each remaining statement
-// as a leaf right after the arrival. From such a leaf, anybody who knows the identifier can see that the passport has one more
-// strand.
+// LeaveBehind removes the providers' statements about these strands from c.Pages, to keep the strands private. The destination
+// logs each statement in c.Pages as a leaf right after the arrival. Anybody who knows the passport's identifier can then tell
+// from each such leaf that the passport has a strand.
 func (c *Closing) LeaveBehind(strands []registry.Disclosure) error {
 	at := bytes.LastIndexByte(bytes.TrimSpace(c.Pages), '\n') + 1
 	last, err := proof.ParseBundle(c.Pages[at:])

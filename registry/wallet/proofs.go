@@ -86,8 +86,9 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	return nil
 }
 
-// Kept loads the wallet's saved state for a record. Call Kept before fetching the bundle for Compare. If the bundle were fetched
-// first, another process could meanwhile save a newer proof. The error's kind is Invalid for a damaged proof.
+// Kept loads the wallet's saved state for a record. Call Kept before fetching the bundle for Compare. Otherwise another process
+// could save a newer proof in between, and the bundle would seem to have lost entries. The error's kind is Invalid for a damaged
+// proof.
 func (d Dir) Kept(id registry.ID) (Kept, error) {
 	k := Kept{Since: make(map[registry.OpID]registry.Act), signed: make(map[registry.OpID]bool)}
 	signed, _ := hostfs.ReadDir(d.signed(id)) // the directory usually does not exist

@@ -186,7 +186,7 @@ func (w *Wallet) review(ctx context.Context, c *client.Client, id registry.ID, t
 	if err == nil && t.Kept.Proof != nil {
 		err = t.checkConsistency(ctx, c)
 	}
-	// An old proof may lack later changes, so it is not evidence against the registry.
+	// An outdated proof may simply predate some changes, so it does not show that the registry has lost them.
 	if t.Untimely != nil {
 		return t, err
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Repairable reports whether Repair has something to sign. The result can be true only if the wallet has a copy of every lost
-// operation. A missing operation may have removed a key, and a repair without it could make clients accept that key again.
+// Repairable reports whether Repair has something to sign. It returns false unless the wallet has a copy of every lost operation.
+// An operation that the wallet lacks may have removed a key, and a repair that omits it could make clients accept that key again.
 func (l *Loss) Repairable() bool {
 	if len(l.Operations) == 0 || len(l.Unsaved) > 0 || l.Now == nil {
 		return false
@@ -19,9 +19,9 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. The result is also true after a recovery
-// that some clients reject because they saw the lost changes. The reason is that those changes may be a thief's, and a repair
-// must not bring back the thief's keys.
+// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts as such a change even if
+// clients that saw the lost changes reject it. The lost changes may be a thief's, and a repair must not bring back
+// the thief's keys.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an

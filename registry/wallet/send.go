@@ -84,7 +84,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case ctx.Err() != nil:
 			return l, result, mayBeTaken(registry.Errorf(registry.Unavailable, "interrupted before the registry answered"), l)
 		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again):
-			if again || result.Op != "" { // for a first send, the client has already set the cause if needed
+			if again || result.Op != "" { // otherwise, package client has already set "outcome-unknown" if needed
 				return l, result, mayBeTaken(err, l)
 			}
 			return l, result, Unanswered{err, l}
@@ -179,8 +179,8 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	}
 
 	if l.IsStatement() {
-		// A record does not show acceptances of private strands. The comparison below therefore never finds such an acceptance,
-		// so that acceptance is always signed again.
+		// A record's Position does not advance when a private strand is accepted. The comparison below therefore always fails for
+		// such an acceptance, and Send signs it again.
 		record, err := c.Record(ctx, l.ID)
 		if err == nil && record.Position != taken.Position {
 			err = outdated("a newer statement may have replaced it since")

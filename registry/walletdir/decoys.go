@@ -111,7 +111,7 @@ func (p StrandAdder) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]r
 }
 
 // likeliestDecoy groups the digests by the operation that added them to the passport, and picks a digest from the largest group.
-// A large group consists of decoys, whereas a digest added alone may be a real strand that the registry has lost.
+// Decoys are added in bulk, whereas a digest that was added alone may be a real strand that the registry has lost.
 func (inv *StrandInventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
 	groupSize := map[registry.Digest]int{}
 	seen := map[registry.Digest]bool{}

@@ -77,7 +77,7 @@ func (inv *StrandInventory) FetchPrivateStrands(ctx context.Context, c *client.C
 	return nil
 }
 
-// The method signed reports whether any operation has listed a digest.
+// The method signed reports whether any operation in the history lists this digest.
 func (inv *StrandInventory) signed(digest registry.Digest) bool {
 	return slices.ContainsFunc(RecordsFromOperations(inv.History.Operations()),
 		func(r *registry.Record) bool { return slices.Contains(r.Strands, digest) })

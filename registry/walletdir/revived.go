@@ -11,8 +11,8 @@ import (
 )
 
 // CheckOldRecoverySheetIsInvalid fails if a registry restore has made a replaced recovery sheet valid again. That happens if the
-// restore lost the changes that removed the passport's first key. The check looks for those changes in the wallet directory's
-// saved proofs. The history may be nil.
+// restore lost the changes that removed the passport's strongest rotation key. The check looks for those changes in the wallet
+// directory's saved proofs. The history may be nil.
 func CheckOldRecoverySheetIsInvalid(history *registry.Replay, dir wallet.Dir) error {
 	if StrongestKeyLostInRestore(history, dir) == "" {
 		return nil

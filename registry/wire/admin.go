@@ -31,8 +31,8 @@ type Overrule struct {
 	Witness string `json:"witness"` // the witness's name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups is a special value for Overrule.Witness. It overrides a different objection: that the backup files contain
-// newer writes than a voter's data.
+// OverruleBackups is a special value for Overrule.Witness that names no witness. It overrides a voter's finding that the backup
+// files contain newer writes than the voter's own data.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.

@@ -41,7 +41,7 @@ const (
 const (
 	HeaderTimeout = 10 * time.Second // for the headers of a request
 	BodySilence   = 10 * time.Second // how long the sender of a body may stall
-	// BodyRate is the minimum speed of a body, in bytes per second. The delay of a slower sender counts towards BodySilence.
+	// BodyRate is the minimum speed of a body, in bytes per second. A slower sender times out once it falls BodySilence behind.
 	BodyRate      = 2 << 10
 	BodyTimeout   = 5 * time.Minute          // for a whole body
 	WriteTimeout  = 30 * time.Second         // for the client to read the next 64 KiB of a response
