@@ -125,7 +125,7 @@ func (n *network) balance(server string) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	if n.capacity.serviceTime > 0 { // random choices would overload a node by chance
+	if n.capacity.serviceTime > 0 { // use round-robin, because random choices could overload one node
 		n.capacity.turn++
 		return server + strconv.Itoa(n.capacity.turn%3)
 	}

@@ -24,7 +24,7 @@ type Stamp struct {
 	countries []countryDependency
 }
 
-// slotVersion is the version that a Cache value had when it was read. Keys are hashed to slots, so values share versions.
+// slotVersion is the version that a Cache value had when it was read. Values in the same slot share one version.
 type slotVersion struct{ slot, version uint32 }
 
 // countryDependency records the trusted keys under which a country's cached answer was used, and the period for which the answer

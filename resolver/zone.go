@@ -98,8 +98,9 @@ func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
 	return l.proved.compareZones(l.country, l.zone)
 }
 
-// beginZoneCheck starts provePolicyAndZone, normally at most once per DefaultRefresh. While the zone versions conflict, every
-// call starts a check. The check runs in parallel with the lookup's own request, and l.verify waits for it.
+// beginZoneCheck starts provePolicyAndZone, normally at most once per DefaultRefresh. While the registry's zone is newer than
+// ours or conflicts with ours, every call starts a check. The check runs in parallel with the lookup's own request, and l.verify
+// waits for it.
 func (l *lookup) beginZoneCheck() {
 	if l.zone == nil {
 		return

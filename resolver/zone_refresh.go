@@ -90,7 +90,8 @@ func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 	l.zone.Behind()
 	if cause, ok := errors.AsType[*registry.Error](refusal); ok && inPolicy {
 		key = cause.Detail // the detail names the key
-		// The registry may prove that it follows a newer zone. If the node does not respond, report an outage.
+		// The key may be from a newer zone, so check which zone the registry follows. If the node does not respond, report an
+		// outage.
 		a, err := l.proveZone(ctx)
 		err = l.flushCounts(err) // store the entry counts that were proved
 		zoneProved := a != nil   // if the zone was proved, err usually says how the two zones differ

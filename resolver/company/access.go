@@ -163,7 +163,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 		return s, nil
 	}
 
-	// Get a new token for the grant or its successor. Passing s.grant twice tells follow that the grant is already verified.
+	// Get a new token for the grant or its successor. The last argument tells follow that s.grant is already verified.
 	conn, err := a.company.follow(ctx, s.grant, s.grant)
 	if err != nil {
 		return nil, err

@@ -105,8 +105,8 @@ func (c *Company) activeProvider(ctx context.Context, provider registry.ID) (*re
 	return record, err
 }
 
-// discover returns the gate that a provider's record names, and the company's session at that gate. The parameter "life" returns
-// how long to cache the gate and the session.
+// discover returns the gate that a provider's record names, and the company's session at that gate. The parameter "life" is a
+// function that returns how long to cache the gate and the session.
 func (c *Company) discover(ctx context.Context, provider registry.ID, record *registry.Record,
 	life func(*vault.Gate) time.Duration) (discovered, error) {
 	if known, ok := c.gates.Load(provider); ok {

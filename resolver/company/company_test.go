@@ -255,7 +255,7 @@ func TestNewGrantKeyIsAcceptedDespiteCachedRecord(t *testing.T) {
 	s.company = company.New(s.shop.Signer, r, company.Options{})
 	s.newAccess()
 
-	// Alice's record is cached now, without this key.
+	// Alice adds a grant key, which her cached record does not list.
 	s.alice.Grant = s.alice.AddKey("grant-2", registry.UseGrant, jws.ES256)
 	s.newAccess()
 }

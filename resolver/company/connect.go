@@ -252,8 +252,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
 
-		// An inactive provider could name another customer's grant as the successor. If the successor has ended, the gate does
-		// not return it, so we cannot check who owns it.
+		// An inactive provider could name another customer's grant as the successor. A gate does not return a revoked or expired
+		// grant, so we cannot check who owns such a successor. The error thus does not prove that the stored grant has ended.
 		viaInactive = viaInactive || replaced.Cause == errInactiveProvider
 		if viaInactive && (errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired)) {
 			return nil, grant.Errorf(grant.ProviderInactive,
@@ -283,7 +283,8 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 		return nil, grant.Errorf(FalseSuccessor, "%v", err)
 	}
 	before := old.Permission
-	// Ignore Since in this comparison. Succeeds has already checked that the new grant's Since is not earlier.
+	// Leave Since (the grant's first month) out of this comparison. Succeeds has already checked that the new grant does not
+	// start in an earlier month.
 	before.Since = conn.grant.Since
 	if !conn.grant.Permission.Equal(before) {
 		return nil, grant.Errorf(FalseSuccessor, "the grant that replaces %s has different actions, classes, purpose or terms",

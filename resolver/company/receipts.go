@@ -40,7 +40,8 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, afterCurso
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	// late holds an error that occurs after the first receipt. It is hidden from atGate, which would retry and yield duplicates.
+	// An error that occurs after the first receipt is saved here instead of being returned to atGate. Otherwise atGate could
+	// retry, and yield the same receipts again.
 	var late error
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
@@ -84,7 +85,8 @@ type receiptList struct {
 	resumed  bool // the list begins after a cursor
 
 	keys registry.Keyring
-	// refetched holds the key IDs for which fetching the keyring again did not help. Each key ID causes at most one such fetch.
+	// refetched marks the key IDs whose signature was still invalid after the keyring was fetched again. Later receipts with such
+	// a key ID do not trigger another fetch.
 	refetched map[string]bool
 	chains    grant.Chains // the last valid receipt of each grant
 	void      grant.Chains // the last void receipt of each grant

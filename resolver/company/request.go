@@ -106,8 +106,8 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	return provider, name, nil
 }
 
-// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. storedGrant must have come from Accept or
-// OnReplaced.
+// Resume returns an Access for a stored grant, or for its successor if the grant was replaced. storedGrant must have come from
+// Accept or OnReplaced.
 //
 // The error's reason is FalseSuccessor, or comes from grant.Check or package vault. The reason is vault.WrongGate if the gate
 // (the vault's server) does not belong to the provider, or if the gate returns an invalid grant. The reason is vault.Unauthorised

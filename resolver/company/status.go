@@ -66,7 +66,7 @@ func (c *Company) Status(ctx context.Context, g *grant.Grant) (Status, error) {
 		return Status{}, err
 	}
 
-	// Resolve the passport while querying the vault, since either request could use up the deadline.
+	// Resolve the passport and query the vault concurrently. Otherwise the first request could use up the whole deadline.
 	var lookup sync.WaitGroup
 	var passportEnded bool
 	lookup.Go(func() { passportEnded = c.passportHasEnded(ctx, g.Iss) })
@@ -132,9 +132,9 @@ func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	return ""
 }
 
-// checkOwnKey fails if the company's record does not list the company's signing key. Without that key, no gate would report a
-// successor, so a renewed grant would seem to end at its original expiry. A closed company has no keys but passes the check,
-// because its grants have really ended.
+// checkOwnKey fails if the company's record does not list the company's signing key. Gates reject an unlisted key, so none would
+// report a successor, and a renewed grant would seem to end at its original expiry. A closed company has no keys but passes the
+// check, because its grants have really ended.
 func (c *Company) checkOwnKey(ctx context.Context) error {
 	key := c.by.Key.Public().Multikey()
 	isOwn := func(k registry.Key) bool {

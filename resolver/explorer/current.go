@@ -28,8 +28,9 @@ func (e visit) current(ctx context.Context, id registry.ID, q resolver.Query) (*
 	}
 
 	// Query.Fresh is not enough: between an erasure and the next checkpoint, the node has no proof of the record at all. The
-	// lookup is therefore linearizable. The resolver may then call Query.Late, for example when the cluster has no leader. Accept
-	// a late result if it includes the last change that this server has applied to the record.
+	// lookup is therefore linearizable. If writes are not published in time, for example when the cluster has no leader, the
+	// resolver calls Query.Late and falls back to a Fresh result. Accept that result only if it includes the last change that
+	// this server has applied to the record.
 	var late atomic.Bool
 	q.Linearizable = true
 	q.Late = func(registry.Country) { late.Store(true) }

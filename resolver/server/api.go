@@ -81,7 +81,8 @@ func NewAPI(lookupConfig lookup.Config, apiConfig APIConfig, log *slog.Logger) (
 		p.missesByID = limit.NewTokenBuckets[missedID](rate/missShares, burst/missShares)
 	}
 
-	// Set no idle expiry for cached responses, because rendering one again may require reading and decoding a stored proof.
+	// Leave Options.CacheIdleTime at 0, so that idle responses stay cached. Rendering a response again may require reading and
+	// decoding a stored proof.
 	shared, err := lookup.NewServer(p.resources, p, lookup.Options{})
 	if err != nil {
 		return nil, err
@@ -210,7 +211,7 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 		return nil, resolverRefusal(w.ID, p.withLimit(err, began))
 	}
 	if w.KeysOnly {
-		found.Strands = nil // a strand with a foreign provider would make the response incomplete
+		found.Strands = nil // otherwise a strand at a foreign provider would mark the response as incomplete
 	}
 	if w.HidesStaleness {
 		if err := p.dropOutdated(found, w.NoMetadata); err != nil {
@@ -361,7 +362,7 @@ func rolesAndEndpoints(r *resolver.Result) *registry.Record {
 		Roles     []registry.Role     `json:"roles"`
 		Endpoints []registry.Endpoint `json:"endpoints"`
 	}
-	_ = wire.Decode(r.Record, &members) // verification has already parsed the record; members stays empty if it is gone
+	_ = wire.Decode(r.Record, &members) // verification has already parsed the record; without a record, the fields stay empty
 	return &registry.Record{Roles: members.Roles, Endpoints: members.Endpoints}
 }
 

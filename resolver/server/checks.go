@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// ReadinessChecks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are still
-// served.
+// ReadinessChecks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are
+// still served.
 func (s *Server) ReadinessChecks() readiness.CheckList {
 	evidence := s.fetchLog.CountEvidenceFiles()
 	return append(zonewatch.ReadinessChecks(s.zone, s.config.Zone.Now()),

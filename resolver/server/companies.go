@@ -11,8 +11,8 @@ import (
 
 const maxCompanies = 10_000 // per country
 
-// ActiveCompanyIDs returns the IDs of a country's first 10,000 active companies. A company is an organisation that is accredited to
-// receive people's data. If the country has more than 10,000, ActiveCompanyIDs logs a warning. The list is not verified: call
+// ActiveCompanyIDs returns the IDs of a country's first 10,000 active companies. A company is an organisation that is accredited
+// to receive people's data. If the country has more than 10,000, ActiveCompanyIDs logs a warning. The list is not verified: call
 // FindBypassingCache for each identifier.
 func (s *Server) ActiveCompanyIDs(ctx context.Context, country ServedCountry) (ids []registry.ID, err error) {
 	listed, err := s.listActive(ctx, country, registry.RoleRecipient, maxCompanies)

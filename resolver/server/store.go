@@ -105,7 +105,7 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	return append([]byte{s[0]}, k[:]...)
 }
 
-// Any number of readers can hold a lock together, but a writer holds it alone.
+// The semaphore weights for store.lock. Any number of readers can hold a lock together, but a writer holds it alone.
 const (
 	readWeight  = 1
 	writeWeight = math.MaxInt64
@@ -123,7 +123,7 @@ func (s *store) lock(k resolver.Key, weight int64) *semaphore.Weighted {
 	return l
 }
 
-// syncInterval is pebble.Options.WALMinSyncInterval. While many writes are waiting, it delays the fsync so that they share it.
+// syncInterval is pebble.Options.WALMinSyncInterval. If many writes are waiting, it delays the fsync to batch them.
 func (s *store) syncInterval() time.Duration {
 	const manyWrites = 4
 	if s.syncing.Load() < manyWrites {

@@ -20,7 +20,8 @@ import (
 
 const (
 	repeatAfter = time.Minute // minimum interval between log lines for one kind of failure in one country
-	// shortestOutage prevents repeated recovery messages when one record keeps failing while others succeed.
+	// The end of an outage shorter than shortestOutage is logged only if one of its failures was logged. This prevents repeated
+	// recovery messages when one record keeps failing while others succeed.
 	shortestOutage = time.Second
 )
 
@@ -60,8 +61,8 @@ func NewFetchLogger(log *slog.Logger, cache resolver.Dir, metrics prometheus.Reg
 	return l
 }
 
-// CountEvidenceFiles returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name, such as
-// temporary files.
+// CountEvidenceFiles returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name,
+// such as temporary files.
 func (l *FetchLogger) CountEvidenceFiles() int {
 	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // the directory does not exist until a log misbehaves
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))

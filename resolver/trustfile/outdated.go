@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// remembered is how long the warning about an unknown log stays active after the latest lookup. This time is longer than the
-// resolver's longest backoff.
+// remembered is how long the warning about an unknown log stays active after the last fetch that saw that log. This time is
+// longer than the resolver's longest backoff, so the warning does not disappear between retries.
 const remembered = 15 * time.Minute
 
 // unknownLog records that a registry has responded from a log that the trust file does not list.

@@ -36,9 +36,9 @@ const (
 )
 
 const (
-	freshFor = 90 * time.Second // a usable row includes every change older than this
-	// The lease is a heartbeat's lifetime. The difference between freshFor and lease must cover the 60 s between the seals of an
-	// idle registry.
+	freshFor = 90 * time.Second // a fresh row includes every change that is older than this
+	// The lease is how long a consumer may use the fresh rows after a heartbeat. freshFor minus lease must exceed the 60 s
+	// between the seals of an idle registry, or that registry's rows would not stay fresh.
 	lease          = 10 * time.Second
 	heartbeatEvery = 2 * time.Second
 )

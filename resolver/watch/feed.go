@@ -17,8 +17,8 @@ import (
 // need a lookup. The feed's guarantees are documented at resolver.Resolver.Changes.
 
 const (
-	// followFrom is the number of rows that must depend on a country before its log is followed. The threshold grows in
-	// proportion if rounds are more than shortestRest apart.
+	// followFrom is the number of rows that must depend on a country before its log is followed. If Env.RoundInterval exceeds
+	// shortestRest, the threshold is multiplied by their ratio.
 	followFrom = 100
 
 	// longestLag is how long a country's log may be unavailable before the Watch returns to polling that country's rows in
@@ -171,8 +171,8 @@ func (r *row) want(p priority) {
 // "began" is the time at which the lookup started.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
-	// Tokens can be nil, for example if a provider's country is down. Keep the old tokens then, because they still reveal a
-	// removed key.
+	// Tokens can be nil, for example if a provider's country is down. Keep the old tokens then, so that the feed can still
+	// trigger a lookup when a key is removed.
 	if found.Tokens != nil {
 		r.tokens = found.Tokens
 	}

@@ -38,7 +38,7 @@ type row struct {
 
 	tokens    []string           // the tokens of the last result that had any; see resolver.Result.Watch
 	countries []registry.Country // the countries of the record and its providers
-	// The row is tracked if its tokens cover every change since the last result, so that the feed will report each change.
+	// tracked is true if every change since the last result is sure to appear in the feed under one of the row's tokens.
 	tracked bool
 	asOf    wire.Time // the last result includes every change up to this time
 	due     wire.Time // look the row up once row.asOf passes this time, even if nothing has changed

@@ -15,7 +15,7 @@ import (
 // This file finds the past log entries of a few records without reading the whole log. It uses each record's history, which gives
 // the log position of each operation.
 
-// shortGap is the number of log entries that can be read in about the time that another request takes.
+// shortGap is the number of log entries that can be read in about the time of one extra request.
 const shortGap = 1000
 
 // Locating a record's entries costs two requests per identifier, and tells the registry which records the user watches. A

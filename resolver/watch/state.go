@@ -84,7 +84,7 @@ func (w *Watch) defaultState(state StateFileConfig) (own string, shared recorddi
 	return own, recorddiff.SharedResultsFile(filepath.Join(dir, sharedName(state)))
 }
 
-// sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a job's identifiers
+// sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a list's identifiers
 // change. These inputs still distinguish a manual check of one identifier from a nightly job that reads a pipe. The manual check
 // therefore uses a different file, and cannot hide a change from the nightly job.
 func sharedName(state StateFileConfig) string {

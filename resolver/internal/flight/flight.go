@@ -81,8 +81,8 @@ type abandonedKey struct{}
 
 func (f *Flight[T]) isAbandoned() bool { return f.left.Load() && f.waiting.Load() == 0 }
 
-// HaveAllCallersLeft reports whether ctx belongs to a flight whose callers have all stopped waiting. Another caller can still join the
-// flight.
+// HaveAllCallersLeft reports whether ctx belongs to a flight whose callers have all stopped waiting. Another caller can still
+// join the flight.
 func HaveAllCallersLeft(ctx context.Context) bool {
 	isAbandoned, inFlight := ctx.Value(abandonedKey{}).(func() bool)
 	return inFlight && isAbandoned()

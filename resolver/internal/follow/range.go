@@ -5,15 +5,16 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// VerifiedRange is a sequence of verified leaves. Only VerifyRange creates one, so no unverified leaf can enter a LastChangeTable.
+// VerifiedRange is a sequence of verified leaves. Only VerifyRange creates one, so no unverified leaf can enter a
+// LastChangeTable.
 type VerifiedRange struct {
 	leaves       []merkle.Leaf
 	fingerprints []LogFingerprint // the log's fingerprint after each leaf
 	end          merkle.Log
 }
 
-// VerifyRange checks that appending the leaves to the starting log yields a log with the given size and root. The caller must have
-// verified the size and the root, but the starting log need not be trusted. The error's kind is Unverifiable.
+// VerifyRange checks that appending the leaves to the starting log yields a log with the given size and root. The caller must
+// have verified the size and the root, but the starting log need not be trusted. The error's kind is Unverifiable.
 func VerifyRange(start merkle.Log, leaves []merkle.Leaf, endSize int64, endRoot merkle.Hash) (VerifiedRange, error) {
 	end := start
 	fingerprints := make([]LogFingerprint, len(leaves))

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// LastChangeTable records the last change to each subject within a contiguous range of one log. One goroutine may call AddRange while
-// others read.
+// LastChangeTable records the last change to each subject within a contiguous range of one log. One goroutine may call AddRange
+// while others read.
 type LastChangeTable struct {
 	capacity int64
 
@@ -59,7 +59,7 @@ func (t *LastChangeTable) ChangedSubjects(fromLeaf, toLeaf int64) (keys []ShortK
 	}
 
 	for _, leaf := range t.leaves[fromLeaf-t.from : toLeaf-t.from] {
-		if t.changes[leaf.subject] > fromLeaf { // skips the leaves of seals and barriers
+		if t.changes[leaf.subject] > fromLeaf { // skips seals and barriers (leaves that may affect every response)
 			keys = append(keys, leaf.subject)
 		}
 	}
@@ -78,13 +78,14 @@ func (t *LastChangeTable) Fingerprint(logSize int64) (_ LogFingerprint, covered 
 	return t.leaves[logSize-1-t.from].fingerprint, true
 }
 
-// FirstLeafWorthReading returns the first position that the table would keep if it were full. Earlier leaves are not worth reading.
+// FirstLeafWorthReading returns the position of the oldest leaf that the table would keep after an overflow. Earlier leaves are
+// not worth reading.
 func (t *LastChangeTable) FirstLeafWorthReading() int64 {
 	return max(0, t.SummarizeChanges().To-t.capacity*3/4)
 }
 
-// AddRange extends the table at either end. If r neither overlaps nor adjoins the table's range, AddRange replaces the table's content with
-// r.
+// AddRange extends the table at either end. If r neither overlaps nor adjoins the table's range, AddRange replaces the table's
+// content with r.
 func (t *LastChangeTable) AddRange(r VerifiedRange) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {

@@ -49,7 +49,7 @@ func (c HighWaterMark) Merge(proved HighWaterMark) (HighWaterMark, error) {
 	switch {
 	case proved.Count < c.Count && proved.TimelineNumber <= c.TimelineNumber:
 		return c, ErrFewerEntries
-	// The registry has replayed an old statement. Auditors cannot detect that from the log's leaves.
+	// The registry has logged a provider's old acceptance or withdrawal again. Auditors cannot detect that from the log's leaves.
 	case proved.Iat != 0 && proved.Iat < c.Iat:
 		return c, fmt.Errorf("the registry has logged an outdated statement again: "+
 			"the provider's statement about a strand is %d s older than one that was proved before", c.Iat-proved.Iat)

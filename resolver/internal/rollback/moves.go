@@ -111,8 +111,8 @@ func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 }
 
 // lacksStay reports whether this history lacks the passport's last stay in a source registry. If the source has purged its
-// history, lacksStay is true only if all stays in the source are missing. A purge needs this narrower rule because the resolver's
-// repair.Mark may then come from an earlier stay. Such a mark would accept a truncated history.
+// history, lacksStay is true only if all stays in the source are missing. The rule is narrower after a purge because the
+// resolver's repair.Mark may then come from an earlier stay. A truncated history would pass a check against such a mark.
 func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	carried := a.Openings[source.Country].Count
 	if source.purged() {
@@ -121,9 +121,9 @@ func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// CountLostMoves returns how many moves this history lacks. The lost moves are the first ones in the "sources" slice. A move out
-// of a source registry counts as lost if the passport was returning to an earlier country, and a restore there has lost that
-// return.
+// CountLostMoves returns how many moves this history lacks because of a restore. If the result is n, the lost moves are the moves
+// out of sources[:n]. A move counts as lost if it returned the passport to an earlier country, and a restore in that country has
+// lost the return.
 func (a MoveHistory) CountLostMoves(sources []MoveHistory) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

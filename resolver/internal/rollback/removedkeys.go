@@ -12,8 +12,8 @@ import (
 type RemovedKeys map[jws.Multikey]registry.Millis
 
 // IsLastStatusSignedByRemovedKey reports whether the last accreditation status in the entries was signed by a removed key, and
-// logged after that key's removal. A status that was logged before the removal stays valid. That was also the rule before a
-// restore lost the policy that removed the key.
+// logged after that key's removal. A status that was logged before the removal stays valid, just as it would if no restore had
+// lost the policy that removed the key.
 func (r RemovedKeys) IsLastStatusSignedByRemovedKey(entries []proof.Entry) bool {
 	for _, e := range slices.Backward(entries) {
 		if status, err := registry.ReplayStatus([]byte(e.JWS)); err == nil {

@@ -25,7 +25,7 @@ type SubjectFacts struct {
 
 	// Extends and LacksHistory are used only for a Record after a restore.
 	Extends      bool // the record's history begins with the known entries
-	LacksHistory bool // the proof has the record's count, but not its history
+	LacksHistory bool // the proof has the record's entry count, but not its history
 }
 
 // WasRegistryRestored reports whether the registry was restored since the subject was last proved.
@@ -111,7 +111,8 @@ func MustStoreMark(record *proof.Subject) bool {
 	// If a record has only its create operation, a restore either keeps the record or loses all of it. The high-water mark
 	// already detects such a loss.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
-	// Keep the mark from before a purge, in case the destination country loses the passport's return in a restore.
+	// After a purge, do not overwrite the stored mark. It is needed if the destination country loses the passport's return in a
+	// restore.
 	purged := record.Status() == registry.Moved && record.History() == nil
 	return !onlyCreated && !purged && !repair.LacksHistory(record)
 }

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// BreakerThreshold is the number of consecutive failed fetches that opens the breaker. Only fetches that reach no node count,
-	// and each record counts once.
+	// BreakerThreshold is the number of consecutive failed fetches that opens the breaker. A fetch is counted only if it reaches
+	// no node, and each record is counted only once.
 	BreakerThreshold = 3
 
 	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to MaxBackoff.
@@ -89,7 +89,7 @@ func (o outage) prolonged(cause error, began, now time.Time) outage {
 	return outage{cause: cause, since: o.since, from: now, until: now.Add(max(pause, MinBackoff))}
 }
 
-// AdmitsAllFetches reports whether the breaker admits fetches freely.
+// AdmitsAllFetches reports whether the breaker is closed. Single records may still be in backoff.
 func (b *Breaker) AdmitsAllFetches() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -60,8 +60,8 @@ func (c *CountryState) CancelWhenNodesSilent(ctx context.Context, maxSilence tim
 	return stall.CancelWhenPeersIdle(ctx, maxSilence, all...)
 }
 
-// SilenceDuringProbe reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent nothing
-// during the probe.
+// SilenceDuringProbe reports whether the breaker's probe is running. If so, it also returns how long these nodes have sent
+// nothing during the probe.
 func (c *CountryState) SilenceDuringProbe(configID any, nodeURLs []string) (idle time.Duration, running bool) {
 	idle, running = c.Breaker.probeAge(configID)
 	if !running {
@@ -74,9 +74,9 @@ func (c *CountryState) SilenceDuringProbe(configID any, nodeURLs []string) (idle
 	return idle, true
 }
 
-// SilentProbeTimeout is how long a caller waits for a probe that is expected to fail and has received nothing. The caller waits
-// at all because the outage may have just ended. Within this timeout, a distant node can respond on a new connection, and a
-// nearby node can respond to the first duplicate request.
+// SilentProbeTimeout is how long a caller waits for a probe that is expected to fail and has received nothing. The timeout is not
+// zero, because the outage may have just ended. Within this timeout, a distant node can respond on a new connection, and a nearby
+// node can respond to the first duplicate request.
 const SilentProbeTimeout = shortestStall + 250*time.Millisecond
 
 // WithProbeTimeout returns a context that is cancelled after SilentProbeTimeout, if the breaker expects its probe to fail and

@@ -149,7 +149,7 @@ func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
 	switch {
 	case kind == LongPoll && hedges == 0:
 		stall = max(stall, waitingStall)
-	case kind == LongPoll: // after two requests without a response, the node is probably long-polling
+	case kind == LongPoll: // after two requests without a response, the node is probably waiting, as requested
 		stall = longestStall
 	}
 	if time.Since(progress) < stall+time.Duration(hedges)*stall/2 {

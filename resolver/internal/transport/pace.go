@@ -19,8 +19,8 @@ const (
 // BulkRequestSizer sizes a batch's bulk requests (groups) according to the measured speed of the link to one country.
 type BulkRequestSizer struct {
 	Size int // the current maximum number of records in a group
-	// Slow is set once a group has exceeded TargetGroupDuration. It is never cleared, because smaller groups arrive sooner even
-	// on a slow link.
+	// Slow is set once a group has exceeded TargetGroupDuration. It is never cleared: later groups are smaller, so their quick
+	// arrival does not show that the link has become fast.
 	Slow      bool
 	Delivered int // records that have arrived so far
 

@@ -25,8 +25,8 @@ const (
 type retryBudgetKey struct{}
 
 // WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps arriving
-// regardless of how slowly the registry responds. Batches and work that several lookups share need no budget, because they have
-// few requests in flight.
+// regardless of how slowly the registry responds. A batch needs no budget, because it has few requests in flight. The same is
+// true of work that several lookups share.
 func WithRetryBudget(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retryBudgetKey{}, true)
 }

@@ -99,9 +99,9 @@ type Observation struct {
 	Shared Facts
 }
 
-// ReportAndSave compares new results with the stored ones, and calls the "report" function for each result. That function receives the
-// result's index, a flag that marks the identifier's first result, and the changes. The results are stored only after all those
-// calls have succeeded. After a crash, a change may therefore be reported twice, but is never lost.
+// ReportAndSave compares new results with the stored ones, and calls the "report" function for each result. That function
+// receives the result's index, a flag that marks the identifier's first result, and the changes. The results are stored only
+// after all those calls have succeeded. After a crash, a change may therefore be reported twice, but is never lost.
 func (s *Store) ReportAndSave(observations []Observation, report func(i int, isFirst bool, changes []Change) error) error {
 	tx, err := s.db.Begin(true)
 	if err != nil {

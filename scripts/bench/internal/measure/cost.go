@@ -34,8 +34,8 @@ func (n *Node) MeasureBatchWrites(writeCount int, signedOperationAt func(i int) 
 	return n.MeasureWriteCost(writeCount, func() error { return n.SubmitAll(writeCount, signedOperationAt) })
 }
 
-// MeasureWriteCost runs sendWrites, which makes writeCount writes. MeasureWriteCost then waits for the resulting compactions, and returns
-// the total cost.
+// MeasureWriteCost runs sendWrites, which makes writeCount writes. MeasureWriteCost then waits for the resulting compactions, and
+// returns the total cost.
 //
 // Bytes are counted at the write() system calls, because the kernel's count of written pages overstates Bolt's small rewrites.
 // Bytes that went neither to the state's files nor to this client are attributed to the Raft log.

@@ -28,7 +28,7 @@ type Population struct {
 	Seed     [32]byte
 	Size     int // the passports have the numbers 0 to Size-1
 
-	keys []key // shared by all passports; so many that compression saves no space
+	keys []key // a pool that all passports share, large enough that compression saves no space
 }
 
 type key struct {

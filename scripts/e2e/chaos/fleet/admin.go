@@ -31,8 +31,8 @@ func (n *Node) ClusterOverview(ctx context.Context) (wire.Overview, error) {
 	return ClusterOverview(ctx, n.DataDir())
 }
 
-// ClusterOverview requests the cluster status from the local node that uses the given data directory. The node may get the status from
-// the leader.
+// ClusterOverview requests the cluster status from the local node that uses the given data directory. The node may get the status
+// from the leader.
 func ClusterOverview(ctx context.Context, dataDir string) (wire.Overview, error) {
 	var o wire.Overview
 	return o, admin(dataDir).Call(ctx, http.MethodGet, wire.PathCluster, nil, &o)
@@ -57,8 +57,8 @@ func (n *Node) TransferLeadership(ctx context.Context, newLeader *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathTransfer, wire.Transfer{To: name}, nil)
 }
 
-// LeaderAndTerm queries all nodes, and returns the leader of the highest term reported, and that term. It returns nil if no node reports
-// a leader.
+// LeaderAndTerm queries all nodes, and returns the leader of the highest term reported, and that term. It returns nil if no node
+// reports a leader.
 func (f *Fleet) LeaderAndTerm(ctx context.Context) (*Node, uint64) {
 	type said struct {
 		overview wire.Overview

@@ -61,7 +61,7 @@ func TestRollBackRestoresSavedData(t *testing.T) {
 	}
 }
 
-// A process that was killed has no last error.
+// ExitMessage returns the last error that the process printed, or "" if the process was killed.
 func TestLastErrorIsExtractedFromProcessOutput(t *testing.T) {
 	t.Parallel()
 	const output = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"

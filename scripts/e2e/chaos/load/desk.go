@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These limits keep each passport's history short, because porcupine is slow on long histories.
+// These limits keep each passport's history short, because porcupine (the linearizability checker) is slow on long histories.
 const (
 	clientsPerDesk = 3
 	probesPerDesk  = 4 // limit on concurrent background reads

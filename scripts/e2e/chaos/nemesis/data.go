@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// The faults in this file claim all nodes. Each needs at least two nodes with complete data, and a node that is still joining has
-// incomplete data.
+// The faults in this file claim all nodes. Each fault needs at least two nodes with complete data, and another lane's fault could
+// leave a node rejoining with incomplete data.
 
 // copiedData starts a node on a copy of another node's data, and then on its own data again.
 func copiedData(ctx context.Context, l *lane) error {
