@@ -34,7 +34,7 @@ func TestWriteOutcomeIsUnknownIfNodeFails(t *testing.T) {
 				<-w.proposer.queue
 				tc.strike(t, n)
 
-				// Followers of every release resend a write only if the leader's error has NoLeader set.
+				// NoLeader must not be set, because it tells a follower of any release that the write is safe to resend.
 				if p := peerrpc.NewWireError(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NoLeader {
 					t.Errorf("the proposed write: got %+v, want an unknown outcome", p)
 				}

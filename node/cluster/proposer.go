@@ -71,7 +71,7 @@ func (p *proposer) run() {
 	var batch []proposal // the first commands of the next batch
 	entries := 0         // number of Raft entries in the previous batch
 	for {
-		// A command left over from the previous batch has already waited, so send it at once. Otherwise wait for commands.
+		// Wait for commands, unless one is left over from the previous batch. That command has waited long enough.
 		if len(batch) == 0 {
 			select {
 			case first := <-p.queue:
@@ -109,7 +109,7 @@ func (p *proposer) run() {
 // awaitCommands lets the queue grow while other batches are in flight.
 func (p *proposer) awaitCommands() {
 	var timeout <-chan time.Time
-	// The caller has taken one command from the queue already, so BatchCommands-1 more fill the batch.
+	// The caller has already taken one command from the queue, so the batch has room for BatchCommands-1 more.
 	enough := min(largeBatch, p.cfg.BatchCommands-1)
 	for len(p.slots) > 0 && len(p.queue) < enough {
 		if timeout == nil {

@@ -18,7 +18,8 @@ func (p *proposer) sendApproval(pr proposal) {
 		return
 	}
 
-	// Increment p.approvals before checking the term. While that counter is positive, this node cannot win a later term.
+	// Increment p.approvals before checking the term. While that counter is positive, the transport requests no votes for this
+	// node, so the entry cannot be appended in a later term.
 	p.approvals.Add(1)
 	entry, refusal := p.approvalEntry(pr)
 	if entry == nil {
@@ -68,7 +69,7 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 		return nil, outcome{result: state.Result{PinChanged: true}}
 	}
 
-	// The submitter gets the status command's result, because that command succeeds only if the update does.
+	// The status command succeeds only if the update does, so the submitter needs only the status command's result.
 	update := proposal{command: commands[0], outcome: make(chan outcome, 1)}
 	status := proposal{command: commands[1], outcome: pr.outcome}
 	entries, err := encodeEntries(p.state, now, []proposal{update, status})

@@ -17,7 +17,7 @@ const (
 	backlogWait  = 50 * time.Millisecond
 )
 
-// A backlog counts the writes that have reached this node, and are not parsed yet.
+// A backlog counts the writes that have reached this node, but have not been parsed and verified yet.
 type backlog struct {
 	writes atomic.Int32
 	queued func() int // returns the length of the proposer's queue

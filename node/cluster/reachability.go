@@ -23,7 +23,7 @@ func (c *Cluster) logReachability() {
 
 	c.life.RepeatUntilClosing(reachabilityInterval, func() {
 		if c.cfg.NetFault() != nil || c.self.IsRemoved() {
-			return // this node itself is the cause, and a separate event reports that
+			return // a local fault or this node's removal explains any outage, and is logged separately
 		}
 
 		stillLost := map[raft.ServerID]string{}

@@ -139,8 +139,8 @@ func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
 	})
 }
 
-// The cluster must settle, which includes serving bounded reads, with the longest allowed lease. With a longer lease, no node
-// would ever serve bounded reads.
+// Nodes must serve bounded reads even with the longest allowed lease, which waitSettled checks. With a longer lease, no node
+// would ever serve them.
 func TestBoundedReadsSucceedWithMaxLeaseTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {

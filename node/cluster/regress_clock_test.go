@@ -31,7 +31,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 		clocks := map[string]*fakeClock{"n1": new(fakeClock), "n2": new(fakeClock), "n3": new(fakeClock)}
 		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 			c.Clock = clocks[name]
-			// With long timeouts, neither an exit of the leader nor a spurious election can mask a missing retry.
+			// Use long timeouts. Otherwise the leader might exit or lose an election, and the test would pass without a retry.
 			c.TransferStall = time.Hour
 			c.ElectionTimeout = time.Second
 			c.LeaseTimeout = time.Second
@@ -62,7 +62,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 func TestRegistryTimeIgnoresJumpOfLeadersClock(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
-			// With guardOff, the test disables the clock check, and expects the failure.
+			// With guardOff, the test disables the clock check, and expects registry time to jump or a valid write to fail.
 			withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 				var machine fakeClock
 				f := startCluster(t, 3, func(name string, c *Config) {

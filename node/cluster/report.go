@@ -70,7 +70,7 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	}
 
 	// The leader may have been deposed up to maxLeaderStaleness ago without knowing it. It would then lack all writes since that
-	// moment. This node's freshness is therefore dated maxLeaderStaleness before the request was sent.
+	// moment. So treat its commit index as current only as of maxLeaderStaleness before the request was sent.
 	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.AppliedIndex())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
 }

@@ -151,7 +151,7 @@ func TestSnapshotLeavesNoLogGap(t *testing.T) {
 				written = n.mustSubmit(t, op).Index
 			}
 
-			// The state never sees barrier entries, so barriers push the snapshot's index past the durable index.
+			// Barrier entries advance Raft's index but never reach the state, so the snapshot's index exceeds the durable index.
 			if err := n.raft.Barrier(0).Error(); err != nil {
 				t.Fatal(err)
 			}

@@ -147,8 +147,8 @@ func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	}
 }
 
-// Each restored voter picks a random term. The test adds latency to the voter with the highest term, so its votes arrive only
-// after each election is decided. Unless the other voters have adopted that term, the slow voter deposes every leader.
+// Each restored voter starts in a random Raft term. The test adds latency to the voter with the highest term, so its votes arrive
+// only after each election is decided. Unless the other voters have adopted that term, the slow voter deposes every leader.
 func TestRestoredVotersElectStableLeaderDespiteLatency(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {

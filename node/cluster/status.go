@@ -186,8 +186,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrLogHint(err)), err.Error())}
 	}
 
-	// err is the main reason why the node is not ready. The variable "named" holds the ability that err is about. The loop below
-	// skips that ability's fault, to avoid reporting it twice.
+	// err is the main reason why the node is not ready, and "named" is the wire.Ability (clock or storage) that err concerns, if
+	// any. The loop below skips that ability's fault, to avoid reporting it twice.
 	named, err := wire.AbilityClock, c.clocks.CheckWallClock(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()

@@ -22,8 +22,8 @@ type pausedTransfer struct {
 	resume func()
 }
 
-// startPausedTransfer returns once the snapshot transfer has paused. The result can resume the transfer, and counts the snapshots
-// sent.
+// startPausedTransfer returns once the snapshot transfer has paused. The returned value has a function that resumes the transfer,
+// and a count of the snapshots sent.
 func startPausedTransfer(t *testing.T, change func(string, *Config)) *pausedTransfer {
 	p := new(pausedTransfer)
 	var link gate // link.pass blocks while the gate is shut
@@ -163,9 +163,9 @@ func TestOneAppendEntriesRequestCanCarry64Batches(t *testing.T) {
 	}
 }
 
-// A leader that missed a reply resends the first entries after a snapshot. The receiver would normally check the entry that
-// precedes them, but no Raft log has that entry any more. The receiver must therefore compare the request's first entry with the
-// receiver's own log.
+// If a reply is lost, the leader resends the entries that directly follow a snapshot. The receiver would normally check the entry
+// that precedes them, but no Raft log has that entry any more. The receiver must therefore compare the request's first entry with
+// the receiver's own log.
 func TestFollowerAcceptsResentEntriesAfterSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.FilteringTransport

@@ -211,7 +211,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 
 	// Inject the faults.
 	for i, fault := range run.faults {
-		if fault == keyMissing && i > 0 { // inject this fault first, while the fleet still works
+		if fault == keyMissing && i > 0 { // this fault needs a restart, so inject it before the other faults
 			run.injectFault(unhealthy[i], fault)
 		}
 	}
@@ -268,8 +268,8 @@ func (run *scenarioRun) playShared() {
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
 
-	// The Raft term may change under these faults. Some of them are detected only on the leader. With the others, either Raft or
-	// the test itself changes the leader.
+	// These faults may cause an election even if all nodes have them. Some are detected only on the leader, which then seems to
+	// be the only unhealthy node. With the other faults, Raft or the test itself changes the leader.
 	moves := []*persistentFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
@@ -348,8 +348,8 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	}
 	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterStall, func() bool {
 		n := run.server(name).node()
-		// A node that restarted and cannot reach a majority is still waiting to participate. It reports that through CheckReady, not
-		// as a fault.
+		// A restarted node that cannot reach a majority has not begun to take part in Raft. It reports the problem through
+		// CheckReady, not as a health fault.
 		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.AssessHealth().Active.Affect(fault.ability) {
 			return false
 		}

@@ -15,8 +15,8 @@ import (
 // corruptSignatures makes a leader corrupt the signature of a chosen operation, and append the result to its Raft log. The file
 // at path holds a mode, a space and the operation's text. There are two modes:
 //
-//   - With "forge", the leader still applies the operation, like a leader that skips signature checks.
-//   - With "damage", the entry changes in the leader's memory after it was encoded.
+//   - With "forge", only the stored copy is corrupted. The leader still applies the operation, as if it skipped signature checks.
+//   - With "damage", the leader's in-memory entry is corrupted too, after it was encoded.
 func corruptSignatures(path string) func(*cluster.Config) {
 	return func(c *cluster.Config) {
 		c.StartRaft = func(conf *raft.Config, machine raft.FSM, log raft.LogStore, stable raft.StableStore, snaps raft.SnapshotStore,

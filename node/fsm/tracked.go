@@ -106,9 +106,9 @@ func (d *Dir) Snapshots() (all []SnapshotInfo) {
 	return all
 }
 
-// ExpireSnapshots expires a snapshot if it is older than maxAge and may hold erased data. Only erasures up to the Raft index
-// erasureIndex count. The snapshot's reader gets an error, and the files are removed soon after. ExpireSnapshots returns the
-// expired snapshots.
+// ExpireSnapshots expires each snapshot that is older than maxAge and may hold data that was erased at or before the Raft index
+// erasureIndex. The snapshot's reader gets an error, and the files are removed soon after. ExpireSnapshots returns the expired
+// snapshots.
 //
 // It also retries failed removals, and returns their errors. d may be nil.
 func (d *Dir) ExpireSnapshots(erasureIndex uint64, maxAge time.Duration) (expired []SnapshotInfo, err error) {

@@ -43,13 +43,15 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that they have seen nothing beyond this node's log. If
 // all of a registry's disks were rolled back, this check detects the rollback before the registry signs a fork.
 //
-// If the trust file has two quorums, the first is always required. If either were enough, two signers could each satisfy a
-// different quorum. However, the first quorum's witnesses may have been rolled back together with the registry. The call
-// therefore also waits for the second quorum, unless too few of its witnesses are responsive. Any witness can object.
+// If the trust file has two quorums (proof.Trust.WithWitnessesOf), the first is always required. If either were enough, two
+// signers could fork the log by each satisfying a different quorum. However, the first quorum's witnesses may have been rolled
+// back together with the registry. The call therefore also waits for the second quorum, unless too few of its witnesses are
+// responsive. Any witness can object.
 //
-// If a witness presents a conflicting checkpoint with the log's own signature, this call and all later calls return
-// ErrWitnessAhead. A witness may also claim a size that the log never signed, without presenting a checkpoint. That witness does
-// not count toward the quorum. Both cases are recorded as objections. The caller must check ws.Objections before it signs.
+// If a witness presents a conflicting checkpoint with the log's own signature, this call and later calls return ErrWitnessAhead
+// for as long as the log lacks that checkpoint. A witness may also claim a size that the log never signed, without presenting a
+// checkpoint. That witness does not count toward the quorum. Both cases are recorded as objections. The caller must check
+// ws.Objections before it signs.
 func (ws *WitnessClient) ConfirmLogIsCurrent(ctx context.Context, request LogConfirmationRequest) error {
 	type answer struct {
 		name string
@@ -268,8 +270,8 @@ func (ws *WitnessClient) addObjection(w proof.Witness, origin string, size int64
 }
 
 // Objections returns the objections received so far. It may be called from any goroutine. An objection is valid only if this node
-// stayed the leader while the witness was queried. A later leader signs entries that this node does not have, so a witness's
-// checkpoint could wrongly seem to conflict.
+// stayed the leader while the witness was queried. Otherwise the witness may have cosigned a later leader's valid checkpoint,
+// which covers entries that this node does not have yet.
 func (ws *WitnessClient) Objections() []Objection {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -79,7 +79,7 @@ func merge(known []Objection, more ...Objection) []Objection {
 }
 
 // ObjectionStore stores a node's witness objections in a file. The objections must survive a restart: once the log has grown past
-// the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
+// the size that a witness reported, querying that witness again might not reveal the conflict. Safe for concurrent use.
 type ObjectionStore struct {
 	path string
 
@@ -97,7 +97,7 @@ type objectionsFile struct {
 	Objections []Objection `json:"objections"`
 }
 
-// OpenObjectionStore loads the stored objections of s. If the file cannot be read, Add returns that error.
+// OpenObjectionStore loads the objections from their file beside s.GuardPath. A read error is returned later, by Add.
 func (s *Signer) OpenObjectionStore() *ObjectionStore {
 	o := &ObjectionStore{path: s.GuardPath + ".objections"}
 	text, err := os.ReadFile(o.path)

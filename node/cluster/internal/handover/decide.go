@@ -40,7 +40,7 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 		return actionStay, time.Time{}
 	}
 
-	// A clock fault needs no delay, because the poll has just compared all clocks.
+	// Wait for stepDownDelay, except after a clock fault: the poll has just compared all clocks, so waiting would reveal nothing.
 	if dueAt.IsZero() {
 		dueAt = now.Add(stepDownDelay)
 	}

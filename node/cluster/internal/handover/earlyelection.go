@@ -47,8 +47,8 @@ type campaign struct {
 // A rival tracks another member during a campaign. That member may compete with this node.
 type rival struct {
 	refused atomic.Bool // this node has rejected a pre-vote request from the rival
-	// The channel "leaderless" is closed when the flag "refused" is set. The rejected request shows that the rival has lost the
-	// leader, so the rival now grants pre-votes.
+	// The channel "leaderless" is closed when this node rejects the rival's pre-vote request. That request shows that the rival
+	// has timed out on the leader too, and will therefore grant pre-votes.
 	leaderless chan struct{}
 }
 
@@ -68,7 +68,7 @@ func (e *EarlyElection) ShortenTimeoutIfLeaderIsGone(leaderName string) {
 	}
 
 	// Lowering the timeout makes Raft check its last leader contact at once. Reconfigure cannot fail, because Config.Validate has
-	// checked both values.
+	// checked ElectionTimeout and LeaseTimeout.
 	_ = e.Raft.Reconfigure(func(config *raft.ReloadableConfig) { config.HeartbeatTimeout = timeout })
 }
 
@@ -158,7 +158,7 @@ func (e *EarlyElection) RejectPreVoteIfRivalIsWeaker(rpc raft.RPC) bool {
 		return false
 	}
 
-	// Refuse only once, so that a node that cannot win does not block a rival that can.
+	// Reject each rival only once. This node may be unable to win, and must not keep blocking a rival that can.
 	if c.rivals[id].refused.Swap(true) {
 		return false
 	}

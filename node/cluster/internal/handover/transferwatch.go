@@ -33,7 +33,7 @@ func (w *TransferWatchdog) recordNewTransfer() { w.newTransfer.Store(true) }
 func (w *TransferWatchdog) Run(leader Leader) {
 	ticker := time.Tick(w.Interval)
 
-	var blocked lifecycle.Stopwatch // measures for how long the checks have continuously found writes rejected
+	var blocked lifecycle.Stopwatch // measures how long writes have been rejected without a break
 	for {
 		select {
 		case <-ticker:

@@ -116,9 +116,9 @@ func (m *Monitor) Run() {
 		m.Storage.sample()
 		m.Replication.CheckForStall()
 
-		// The local clock check (clock.Monitor) logs its own warnings, so omit the clock fault here to avoid logging it twice.
-		// Keep the fault if this loop has already logged it, as happens with an offset from the other nodes. If a logged fault
-		// were omitted, the loop would wrongly log a recovery.
+		// While the local clock check (clock.Monitor) is warning, omit the clock fault, because that check logs its own warnings.
+		// But keep a clock fault that this loop has already logged, such as an offset from the other nodes' clocks. Omitting that
+		// fault would make the loop wrongly log a recovery.
 		//
 		// Check the backlog both before and after AssessHealth, because the backlog can clear while AssessHealth runs.
 		behind := m.Backlog.Fault() != nil
@@ -127,7 +127,7 @@ func (m *Monitor) Run() {
 			faults = slices.DeleteFunc(faults, func(f wire.HealthFault) bool { return f.Ability == wire.AbilityClock })
 		}
 
-		// The peers are right to reject the calls of a removed node, and the removal has already been logged.
+		// Log no faults on a removed node. Its peers are expected to reject its calls, and the removal has already been logged.
 		if m.IsRemoved() {
 			return
 		}

@@ -18,9 +18,9 @@ type freelistCost struct {
 	wasted  int64  // freelist bytes written since the list became long
 }
 
-// isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. That happens under light
-// load only, because under heavy load Bolt reuses the free pages sooner. The first argument is the total number of appends so
-// far.
+// isRewriteDue reports whether writing the freelist has cost as many bytes as rewriting the file would. That happens only under
+// light load: under heavy load, Bolt reuses the free pages before the cost gets that high. The first argument is the total number
+// of appends so far.
 func (f *freelistCost) isRewriteDue(appends uint64, freeBytes, logBytes int64) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

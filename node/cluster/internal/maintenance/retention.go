@@ -26,7 +26,7 @@ type RaftLogRetention struct {
 
 // A receiver is a member that is being sent a snapshot, or is catching up after one.
 type receiver struct {
-	// The field "index" is the snapshot's Raft index. A leader that has missed a reply resends the entries from this index on.
+	// The field "index" is the snapshot's Raft index. If a reply is lost, the leader resends the entries from this index on.
 	index   uint64
 	reached uint64 // the receiver's applied index
 	// progressAt is when the receiver last advanced, or when the transfer ended. It is zero during the transfer.

@@ -21,7 +21,7 @@ type ScrubSchedule struct {
 	MaxPassPeriod time.Duration
 }
 
-// The time between passes grows by one Period for each bytesPerPeriod of state. A smaller state is scrubbed in one step.
+// The time between passes grows by one Period for each bytesPerPeriod of state. A pass over a smaller state runs without delays.
 const bytesPerPeriod = 256 << 20
 
 // The method tick returns how often the Scrubber looks for work.

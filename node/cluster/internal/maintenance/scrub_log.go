@@ -55,7 +55,7 @@ func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	}
 	_, _ = s.ensureEntryAfterErasure(ctx) // on a follower this call fails, and the leader appends the entry instead
 
-	// The interval also applies after a failed rewrite, which costs as much as a successful one.
+	// Wait between rewrites even if the last one failed, because a failed rewrite costs as much as a successful one.
 	if time.Since(last.rewriteAt) < s.logRewriteInterval() {
 		return last.rewriteErr
 	}
@@ -90,7 +90,7 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 		needed = first
 	}
 
-	// Also keep the last entry that a follower already has, because Raft reads that entry's term before sending the next entry.
+	// Keep one entry more than followers may be missing, because Raft reads the previous entry's term before it sends an entry.
 	keepFrom := s.lastOlderThan(minAge, first, last)
 	if needed != 0 && needed < keepFrom {
 		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxStepBytes is the disk space that one step of a pass may need before it frees any.
+// maxStepBytes is the most extra disk space that one step of a pass needs temporarily.
 const maxStepBytes = 512 << 20
 
 // scrubDueTables begins a pass if one is due, and runs its steps until the pass is ahead of schedule.

@@ -142,7 +142,7 @@ func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.S
 			IsLeader:    member.ID == raft.ServerID(d.node.Name),
 		}
 		if member.Suffrage == raft.Voter {
-			server.NodeType = autopilot.NodeVoter // raft-autopilot limits removals by the number of voters
+			server.NodeType = autopilot.NodeVoter // raft-autopilot counts the voters to decide how many it may remove
 		}
 
 		silentSince := resumed
@@ -191,8 +191,8 @@ func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 	})
 }
 
-// FilterFailedServerRemovals implements autopilot.Promoter. It removes only dead voters, because they count for the quorum. A
-// dead nonvoter does no harm, and may come back.
+// FilterFailedServerRemovals implements autopilot.Promoter. It lets the autopilot remove only dead voters, which make a majority
+// harder to reach. A dead nonvoter does no harm, and may come back.
 func (d *delegate) FilterFailedServerRemovals(
 	_ *autopilot.Config, _ *autopilot.State, failed *autopilot.FailedServers,
 ) *autopilot.FailedServers {

@@ -43,8 +43,8 @@ func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {
 	return nil
 }
 
-// CheckJoiningNode checks, before the configuration is changed, that the node responds at the requested address and can be a member. A wrong
-// address would make the node unreachable.
+// CheckJoiningNode checks, before the configuration is changed, that the node responds at the requested address and can be a
+// member. Storing a wrong address would make the node unreachable.
 func (p *JoinProber) CheckJoiningNode(ctx context.Context, request Request) error {
 	prober, ok := p.Links.(peerrpc.AddressProber)
 	if !ok {

@@ -26,7 +26,7 @@ func (p SafePromoter) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64,
 			continue
 		}
 		if server.Suffrage == raft.Voter {
-			return finishedFuture{} // an error would make the autopilot warn about a routine join
+			return finishedFuture{} // already promoted: report success, or the autopilot would warn during a normal join
 		}
 		return p.Raft.AddVoter(id, server.Address, index, timeout)
 	}

@@ -15,7 +15,7 @@ import (
 func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		// Raft's timers keep the fake clock advancing, so synctest cannot detect that the test hangs.
+		// Panic after a timeout. synctest cannot detect a hang by itself, because Raft's timers keep the fake clock advancing.
 		hangs := time.AfterFunc(2*time.Minute, func() {
 			debug.SetTraceback("all")
 			panic(t.Name() + " hangs")

@@ -56,8 +56,8 @@ type StartupCheck struct {
 	Hello    startup.HelloFunc
 	Admit    func(ctx context.Context, name string) (startup.AdmitReply, error)
 
-	// BehindBackups waits until the node's data have been compared with its backups, and reports whether the backups contradict
-	// the data.
+	// BehindBackups waits until the node's data have been compared with its backups, and reports whether the node must stay out
+	// of Raft because the backups are newer.
 	BehindBackups func() bool
 }
 
@@ -79,9 +79,9 @@ func (s *StartupCheck) Run() (passed bool) {
 			return true
 		}
 
-		// This node may be behind its backups. It then requests its own demotion, but only if the other voters that responded
-		// form a majority without it. Without such a majority, the demotion would stay uncommitted. The pending demotion would
-		// keep this node from voting even after an operator has overruled the backup check.
+		// If this node's data are older than its backups, request its demotion, but only if the voters that responded form a
+		// majority without this node. Otherwise the demotion would stay uncommitted, and would keep this node from voting even
+		// after an operator has overruled the backup check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {

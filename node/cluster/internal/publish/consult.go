@@ -48,9 +48,8 @@ func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.Lead
 		c.term = term
 		c.maxSignedIsExact = false
 	}
-	// MaxSignedSize is the largest log size that an earlier leader may have signed. A witness that reports a larger size is
-	// objecting to this log. MaxSignedSize starts as an upper bound, and becomes exact once the voters report what they have
-	// signed.
+	// MaxSignedSize is the largest log size that an earlier leader may have signed. If a witness reports a larger size, that is
+	// an objection. MaxSignedSize starts as an upper bound, and becomes exact once the voters report what they have signed.
 	if !c.maxSignedIsExact {
 		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
 			c.consultation.MaxSignedSize = min(c.consultation.MaxSignedSize, size)

@@ -48,8 +48,8 @@ type CosignatureCollector struct {
 	Zone      ZoneVersionFunc   // nil if the node follows no root zone (the signed list of all registries)
 	// QuorumTimeout is how long to wait for a quorum of cosignatures. After that, the checkpoint is published without a quorum.
 	QuorumTimeout time.Duration
-	// MaxUnsealed limits the newer entries that may wait for the next seal. When the limit is reached, the current checkpoint is
-	// abandoned.
+	// MaxUnsealed is how many entries may be added to the log while a checkpoint waits for cosignatures. At that limit, the
+	// checkpoint is abandoned, so that the next seal can be made.
 	MaxUnsealed uint64
 	Event       event.Reporter
 
@@ -138,7 +138,7 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 	}
 
 	switch {
-	case quorum && c.lacksQuorum && !lackedQuorum: // log only the first of several consecutive checkpoints that lack a quorum
+	case quorum && c.lacksQuorum && !lackedQuorum: // only the root zone's quorum is missing: log that once, not per checkpoint
 		const what = "the root zone's witnesses and auditors do not cosign: checkpoints are published with only the quorum " +
 			"of the setting 'witnesses', and clients of the zone refuse all proofs"
 		c.Event(event.NoWitnessQuorum, what, "size", checkpoint.Size)

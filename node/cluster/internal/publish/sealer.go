@@ -89,8 +89,8 @@ func (s *Sealer) Run() {
 // PublishAndProposeSeal publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and
 // whether a new log entry should end the sleep early.
 func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration, wakeOnNewEntry bool) {
-	// The first entry of an empty log may enable seals, so it must end the sleep. Check for an empty log before calling
-	// NextSealTime, so that an entry that arrives between the two calls is not missed.
+	// If the log is empty, its first entry may enable seals, so that entry must wake the Sealer. Check for an empty log before
+	// calling NextSealTime, so that an entry that arrives between the two calls is not missed.
 	logEmpty := s.State.NextLogPosition() == 0
 	if _, sealsEnabled := s.State.NextSealTime(); !sealsEnabled {
 		pause = s.backfill()

@@ -136,7 +136,7 @@ func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	return err
 }
 
-// checkSettings returns an error if this node's key or host name cannot continue the published log.
+// checkSettings returns an error if this node's key or host name is not valid for signing the published log's next checkpoint.
 func (s *Signer) checkSettings() error {
 	published := s.State.Log().CurrentPublication()
 	if published == nil || s.Replica {
@@ -159,8 +159,8 @@ func (s *Signer) checkSettings() error {
 
 // checkFirstKey returns an error if the log has no checkpoint yet, and the policy does not allow this node's key.
 //
-// The Fault method does not report this error. After a restore, all voters have the error until the policy changes, so another
-// leader would not help.
+// The Fault method does not report this error. After a restore, all voters have the error until the policy changes, so
+// transferring leadership would not help.
 func (s *Signer) checkFirstKey() error {
 	log := s.State.Log()
 	if s.LogSigner == nil || s.Replica || log.CurrentPublication() != nil {

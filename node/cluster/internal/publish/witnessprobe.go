@@ -48,9 +48,9 @@ func (w *WitnessProbe) Fault() error { return w.fault.Get() }
 // ReachedQuorum reports whether the last round probed the witnesses and reached a quorum of them.
 func (w *WitnessProbe) ReachedQuorum() bool { return w.reached.Load() }
 
-// Run probes the witnesses in three cases: this node has a fault, the checkpoint lacks the cosignature quorum that the root zone
-// requires, or a checkpoint is overdue. Overdue means that a checkpoint was pending in two consecutive rounds, and none was
-// published in between. Run returns when the node closes. On a node that never publishes, it returns at once.
+// Run probes the witnesses in three cases: the probe has recorded a fault, the published checkpoint lacks the cosignature quorum
+// that the root zone requires, or a checkpoint is overdue. Overdue means that a checkpoint was pending in two consecutive rounds,
+// and none was published in between. Run returns when the node closes. On a node that never publishes, it returns at once.
 func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.LogSigner == nil || w.Replica {
 		return

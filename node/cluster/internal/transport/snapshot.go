@@ -115,8 +115,8 @@ func (f *FilteringTransport) receiveSnapshot(rpc raft.RPC, request *raft.Install
 	}
 }
 
-// endsTransfer reports whether rpc is a reason to abort a snapshot transfer: waiting for the rest is useless, or would delay an
-// election.
+// endsTransfer reports whether rpc is a reason to abort a snapshot transfer: either the sender has given up on that transfer, or
+// waiting for it would delay an election.
 func (f *FilteringTransport) endsTransfer(rpc raft.RPC, transfer *raft.InstallSnapshotRequest, stream *snapshotReader) bool {
 	stalled := stream.silence() >= f.ElectionTimeout/2
 
