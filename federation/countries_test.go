@@ -153,7 +153,7 @@ func TestTamperingWithSignedProposalIsDetected(t *testing.T) {
 }
 
 // A production zone lists an endpoint whose host name resolves to loopback. The resolver must not connect to it.
-func TestNoRequestReachesAPrivateAddress(t *testing.T) {
+func TestResolverRefusesPrivateEndpointInProductionZone(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := productionProposal(fx, "fr")

@@ -41,7 +41,7 @@ func errorOf(_ *resolver.Result, err error) error { return err }
 
 // The fixture's zone starts at targets version 1. Each setStatus publishes the next version, with the decision "2027/1" and
 // the reason "a reason".
-func TestResolverObeysZoneStatusAndExpiry(t *testing.T) {
+func TestResolverEnforcesCountrySuspensionAndZoneExpiry(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	resolve := fx.newResolveFunc(fx.follower)

@@ -46,7 +46,7 @@ var withSpecVersion = map[string]func(fx *fixture, spec string){
 }
 
 // A file of any TUF version 1.x is accepted. Any other version is refused, and the follower keeps its last good zone.
-func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
+func TestFollowerAcceptsOnlyTUFMajorVersion1(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {
 		for spec, wantText := range map[string]string{

@@ -152,7 +152,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		return nil, s.cluster.AddMember(ctx, peerrpc.Peer{Name: q.Name, Address: q.Address}, q.Replica)
 	}))
 	mux.Handle("POST "+wire.PathRemove, adminJSON(n, func(ctx context.Context, s *session, q wire.Remove) (any, error) {
-		return nil, s.cluster.Remove(ctx, q.Name)
+		return nil, s.cluster.RemoveMember(ctx, q.Name)
 	}))
 	mux.Handle("POST "+wire.PathTransfer, adminJSON(n, func(ctx context.Context, s *session, q wire.Transfer) (any, error) {
 		return nil, s.cluster.TransferLeadership(ctx, q.To)

@@ -22,7 +22,7 @@ const AdminTokenFile = "admin.token"
 // newAdminToken makes a new token, and writes it to AdminTokenFile in the given data directory.
 func newAdminToken(data string) (string, error) {
 	token := rand.Text()
-	return token, vfsutil.Replace(filepath.Join(data, AdminTokenFile), []byte(token+"\n"), 0o600)
+	return token, vfsutil.ReplaceFile(filepath.Join(data, AdminTokenFile), []byte(token+"\n"), 0o600)
 }
 
 // adminAccess authenticates calls to the admin API before it passes them to next.

@@ -96,7 +96,7 @@ func createKey(path string) (jws.PrivateKey, error) {
 	if err != nil {
 		return key, err
 	}
-	return key, vfsutil.Replace(path, text, 0o600)
+	return key, vfsutil.ReplaceFile(path, text, 0o600)
 }
 
 // nextCheckpointKey returns the log's verifier key if the log belongs to a new timeline, and no checkpoint has been published on

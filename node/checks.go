@@ -57,7 +57,7 @@ func (n *Node) conditions(s *session) readiness.CheckList {
 func (n *Node) memberChecks(s *session) readiness.CheckList {
 	var peerPort []string
 	if n.mesh != nil {
-		peerPort = n.mesh.Warnings()
+		peerPort = n.mesh.HealthWarnings()
 	}
 	validity := n.validityWarnings()
 
@@ -108,7 +108,7 @@ func (n *Node) liveChecks(s *session) readiness.CheckList {
 	published := s.store.Log().CurrentPublication()
 	if ahead := s.cluster.RegistryTimeAheadBy(); ahead > 0 {
 		timeAhead = fmt.Sprintf("registry time is %s ahead of this node's clock", ahead.Round(time.Second))
-	} else if published != nil && s.store.LastEntryTime().Time().Sub(published.Time) > maxPublishLag {
+	} else if published != nil && s.store.LastLogEntryTime().Time().Sub(published.Time) > maxPublishLag {
 		late = "no checkpoint of the log was published since " + published.Time.UTC().Format(time.RFC3339)
 	}
 

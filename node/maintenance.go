@@ -91,7 +91,7 @@ func (n *Node) logPeerWarnings(logged []string) []string {
 	}
 
 	add(event.PeerPortProblem, n.mesh.CertificateWarning())
-	for _, warning := range n.mesh.Warnings() {
+	for _, warning := range n.mesh.HealthWarnings() {
 		add(event.PeerPortProblem, warning)
 	}
 	if time.Now().After(n.mesh.CertificateExpiry()) {

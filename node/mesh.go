@@ -148,7 +148,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Handl
 		}
 	})
 
-	calls := m.peer.RPCListener()
+	calls := m.peer.OpenRPCListener()
 	go func() {
 		defer close(l.served)
 		if err := httpservice.Serve(l.server, calls); err != nil {
@@ -186,7 +186,7 @@ func (l *meshLinks) GuardRaft(accepts func(from string) bool) { l.acceptsRaft = 
 
 // Transport implements peerrpc.Links.
 func (l *meshLinks) Transport() (raft.Transport, error) {
-	l.raft = &raftLayer{StreamLayer: l.mesh.peer.Raft(), accepts: l.acceptsRaft, accepted: make(map[*acceptedConn]struct{})}
+	l.raft = &raftLayer{StreamLayer: l.mesh.peer.OpenRaftStreamLayer(), accepts: l.acceptsRaft, accepted: make(map[*acceptedConn]struct{})}
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: l, Stream: l.raft, MaxPool: raftPool, MaxRPCsInFlight: cluster.MaxRPCsInFlight,
 		Timeout: raftTimeout, Logger: cluster.RaftLogger(l.mesh.log), MsgpackUseNewTimeFormat: true,

@@ -22,7 +22,7 @@ func (n *Node) registerMetrics(s *session) {
 	s.metrics.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	s.metrics.MustRegister(metric.CollectorFunc(func(out metric.SampleWriter) { n.collect(out, s) }))
 	if n.zone != nil {
-		s.metrics.MustRegister(zonewatch.Metrics(n.zone.Follower))
+		s.metrics.MustRegister(zonewatch.NewMetricsCollector(n.zone.Follower))
 	}
 	s.metrics.MustRegister(readiness.NewMetricsCollector("dcann_node_ready", func() readiness.CheckList { return n.checks(s) }))
 }
@@ -125,7 +125,7 @@ func (n *Node) connectionMetrics(out metric.SampleWriter) {
 	}
 	if n.mesh != nil {
 		expiries["node"] = n.mesh.CertificateExpiry()
-		waiting, closed := n.mesh.UnauthenticatedConns()
+		waiting, closed := n.mesh.UnauthenticatedConnCounts()
 		out.Gauge("dcann_node_strangers",
 			"Connections to the port for other nodes that have not yet shown that they are a member's.", float64(waiting))
 		out.Counter("dcann_node_strangers_closed_total", "Such connections that were closed because there were too many.", closed)
@@ -219,6 +219,6 @@ func (n *Node) diskMetrics(out metric.SampleWriter, s *session, status cluster.S
 		publishedAge = max(0, time.Since(p.Time).Seconds())
 	}
 	out.Gauge("dcann_journal_entries", "Entries of the log, published or not.", float64(s.store.NextLogPosition()))
-	out.Gauge("dcann_log_entries", "Entries of the log that this node has hashed into its Merkle tree.", float64(s.store.LogSize()))
+	out.Gauge("dcann_log_entries", "Entries of the log that this node has hashed into its Merkle tree.", float64(s.store.MerkleLogSize()))
 	out.Gauge("dcann_log_published_age_seconds", "Age of the published seal; +Inf if there is none.", publishedAge)
 }

@@ -46,7 +46,7 @@ func metricsOf(t *testing.T) (metrics []exportedMetric) {
 	}
 	res.Body.Close()
 	// Register the zone's metrics by hand, because this node has no zone.
-	n.current.Load().metrics.MustRegister(zonewatch.Metrics(new(federation.Follower)))
+	n.current.Load().metrics.MustRegister(zonewatch.NewMetricsCollector(new(federation.Follower)))
 	families, err := n.current.Load().metrics.Gather()
 	if err != nil {
 		t.Fatal(err)

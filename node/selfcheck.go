@@ -110,7 +110,7 @@ func (n *Node) checkProof(s *session) error {
 func verifyOwn(s *session, trust *proof.Trust) error {
 	ctx, cancel := context.WithTimeout(s.ended, time.Second)
 	defer cancel()
-	b, err := s.store.Log().SubjectBundle(ctx, merkle.PolicyKey(string(s.store.Policy().Country)))
+	b, err := s.store.Log().BuildSubjectBundle(ctx, merkle.PolicyKey(string(s.store.Policy().Country)))
 	if err != nil {
 		return err
 	}

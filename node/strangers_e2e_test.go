@@ -58,7 +58,7 @@ func TestIdleUnauthenticatedConnectionsDoNotBlockElection(t *testing.T) {
 
 	for _, n := range others {
 		testkit.Eventually(t, "an idle connection is evicted", func() bool {
-			_, evicted := n.mesh.UnauthenticatedConns()
+			_, evicted := n.mesh.UnauthenticatedConnCounts()
 			return evicted > 0
 		})
 	}

@@ -81,7 +81,7 @@ func (t witnessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // readWitnesses reads the file of Config.Witnesses. The error's kind is Invalid.
 func readWitnesses(c Config) (*proof.Trust, error) {
-	text, err := input.TrustFile(c.Witnesses)
+	text, err := input.ReadTrustFile(c.Witnesses)
 	if err != nil {
 		return nil, invalid("witnesses: %v", err)
 	}

@@ -40,7 +40,7 @@ func (f *fixture) createBatch() (dids []string) {
 			Key: testkit.Key().Public().Multikey(),
 			Use: []registry.Use{registry.UseGrant},
 		}
-		dids = append(dids, string(f.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
+		dids = append(dids, string(f.CreateRecord(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
 	}
 
 	f.publish()

@@ -60,7 +60,7 @@ func TestChangeFeedWaitsForWatchedChanges(t *testing.T) {
 			var got wire.Changes
 			took := d.measure(func() { got, cursor = d.changes(cursor) }).took
 			if took > onePoll || len(got.Changed) != 1 || !slices.Contains(watch, got.Changed[0]) || got.Recheck != nil ||
-				got.AsOf[rogue.DefaultCountry].Millis() != v.SealWithProof().Seal.Time {
+				got.AsOf[rogue.DefaultCountry].Millis() != v.ProvenSeal().Seal.Time {
 				d.Errorf("%s: got %+v after %s, want one of %q within a poll", name, got, took, watch)
 			}
 		}
@@ -412,7 +412,7 @@ func TestFailedBackfillIsReportedUntilItRecovers(t *testing.T) {
 
 // A new server may be late to start following a country, because it has no root zone yet. The server may cache results shortly
 // before it starts following. Those results must still get Watch tokens.
-func TestCachedAnswerGainsTokensWhenCountryIsFollowed(t *testing.T) {
+func TestCachedAnswerGetsWatchTokensOnceCountryIsFollowed(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		var listed atomic.Value
 		listed.Store([]registry.Country{})

@@ -209,7 +209,7 @@ func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, sig
 			return "", err
 		}
 
-		next, ok := p.AfterCheckpoint(c, signers.Names(p.Origin))
+		next, ok := p.AdvanceToCheckpoint(c, signers.Names(p.Origin))
 		if !ok {
 			return "", errorf(Stale, "the answer is from the log %s, which has ended: %s has replaced it", c.Origin, p.Origin)
 		}

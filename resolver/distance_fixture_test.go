@@ -205,7 +205,7 @@ func (d *distant) wantCost(what string, got cost, roundTrips, requests int) {
 func (d *distant) lookups(n int) (steps []func()) {
 	for range n {
 		key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}
-		id := d.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})
+		id := d.CreateRecord(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})
 		steps = append(steps, func() { d.mustResolve(id) })
 	}
 	return steps

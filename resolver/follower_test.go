@@ -51,7 +51,7 @@ func (d *distant) fetchesAlice() bool {
 
 func (d *distant) wantProofOf(v rogue.Snapshot, stale bool) {
 	d.Helper()
-	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.SealWithProof().Seal.Time || p.Stale != stale {
+	if p := d.mustResolve(d.Alice).Proof; p.Size != v.Size || p.AsOf.Millis() != v.ProvenSeal().Seal.Time || p.Stale != stale {
 		d.Errorf("got the proof %+v, want that of size %d, stale: %t", p, v.Size, stale)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestFormerProviderURLIsFoundInHistory(t *testing.T) {
+func TestFormerEndpointIsDerivedFromHistory(t *testing.T) {
 	oldGate := registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: "https://old.example/"}
 	newGate := registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: "https://new.example/"}
 	webDAV := registry.Endpoint{Protocol: "urn:ietf:rfc:4918", URL: "https://dav.example/"}

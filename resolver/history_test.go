@@ -171,7 +171,7 @@ func TestHistoryCacheDoesNotExceedSizeLimit(t *testing.T) {
 	ids := []registry.ID{f.Alice}
 	for range 20 {
 		record := &registry.Record{Kind: registry.Passport, Strands: registry.PadStrands([]registry.Digest{f.Strand.Digest})}
-		id := f.Create(record)
+		id := f.CreateRecord(record)
 		for range minCachedEntries {
 			f.UpdateOrDeactivate(id, record)
 		}

@@ -73,7 +73,7 @@ func TestFirstLookupNeedsAtMostThreeRoundTrips(t *testing.T) {
 }
 
 // Six witnesses have three distinct checkpoints, and the log has one tile.
-func TestEachWitnessIsQueriedOnceAtStartup(t *testing.T) {
+func TestEachWitnessIsQueriedOnceOnFirstContact(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		lookups := d.lookups(10)
 		first := d.SealAndSnapshot()
@@ -110,7 +110,7 @@ func TestFirstLookupRetriesWitnessAfterEarlyFailure(t *testing.T) {
 
 // The first witness is behind, so both witnesses are queried again, and both fail. The lookup still succeeds, because the second
 // witness's earlier response matched the node's checkpoint.
-func TestEarlierConfirmationIsUsedIfWitnessFails(t *testing.T) {
+func TestEarlierWitnessResponseIsUsedIfRequeryFails(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		down := refusing(registry.Unavailable)
 		d.witnessed(changing(witnessOf(d.SealAndSnapshot()), down), changing(witnessOf(d.publish()), down))

@@ -119,7 +119,7 @@ func TestStaleAnswerIsServedDuringEachKindOfOutage(t *testing.T) {
 	}
 }
 
-func TestTamperingIsDetectedWithoutCosignatures(t *testing.T) {
+func TestTamperingIsDetectedEvenIfCosignatureIsMissing(t *testing.T) {
 	t.Parallel()
 
 	// The map's keys are the expected error texts.

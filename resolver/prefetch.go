@@ -138,7 +138,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	case <-g.waiting.Done():
 	case <-ctx.Done():
 	}
-	if stall.IsStallError(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
+	if stall.IsUnresponsiveError(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
 		// Switch to the next node, so that the lookup's own request does not stall at the same node.
 		r.fetcher.transportOf(country).PreferNodeAfter(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
@@ -237,7 +237,7 @@ func (r *prefetcher) startGroup(at position, from int, reg Registry, fresh bool)
 		return false
 	}
 	t := r.fetcher.transportOf(q.country)
-	if q.pause.has(now) || !t.Breaker.AdmitsAllFetches() || !r.makeRoom(at) {
+	if q.pause.has(now) || !t.Breaker.IsClosed() || !r.makeRoom(at) {
 		return false
 	}
 

@@ -346,7 +346,7 @@ func TestSuspensionInLegacyCacheSurvivesRegistryRestore(t *testing.T) {
 
 // A sale raises a company's epoch, here to 2. If a restore loses the sale, an accreditation with the old epoch does not repair
 // the record.
-func TestOldEpochIsRejectedAfterRegistryRestore(t *testing.T) {
+func TestAccreditationWithOldEpochDoesNotRepairLostSale(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()

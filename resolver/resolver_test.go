@@ -254,7 +254,7 @@ func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 }
 
 // The resolver tries the nodes in turn until one gives a valid proof, and remembers that node.
-func TestOneHonestNodeIsEnough(t *testing.T) {
+func TestLookupSucceedsIfOneNodeIsHonest(t *testing.T) {
 	withServerOptions(t, func(f *fixture, honest *http.Handler, _ *atomic.Int64) {
 		const liar = "http://liar"
 		nodes := map[string]http.Handler{

@@ -97,9 +97,9 @@ func (l *lookup) collectCounts(id registry.ID, a *proof.Answer) error {
 //
 // The policy has the kind Countrywide, so its count in a restored log is accepted even if it is lower. Keys that a lost policy
 // removed are still rejected: see removedkeys.go.
-func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (map[merkle.Key]rollback.Kind, map[merkle.Key]uint64) {
+func subjectKinds(country registry.Country, id registry.ID, a *proof.Answer) (map[merkle.Key]rollback.SubjectKind, map[merkle.Key]uint64) {
 	iats := map[merkle.Key]uint64{}
-	kinds := map[merkle.Key]rollback.Kind{
+	kinds := map[merkle.Key]rollback.SubjectKind{
 		merkle.ZoneKey():                  rollback.Countrywide,
 		merkle.PolicyKey(string(country)): rollback.Countrywide,
 		merkle.RecordKey(string(id)):      rollback.Record,

@@ -104,7 +104,7 @@ func (d *distant) passports(n int) (dids []string) {
 	key := registry.Key{ID: "grant-1", Key: testkit.Key().Public().Multikey(), Use: []registry.Use{registry.UseGrant}}
 	for i := range n {
 		key.ID = "grant-" + strings.Repeat("a", 1+i/26) + string(rune('a'+i%26))
-		dids = append(dids, string(d.Create(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
+		dids = append(dids, string(d.CreateRecord(&registry.Record{Kind: registry.Passport, Keys: []registry.Key{key}})))
 	}
 	d.publish()
 	return dids

@@ -28,7 +28,7 @@ func (r *Resolver) Stats() map[registry.Country]CountryStats {
 
 		if breaker := state.transport.Breaker; breaker.RejectsAllFetches() {
 			s.Breaker = BreakerOpen
-		} else if !breaker.AdmitsAllFetches() {
+		} else if !breaker.IsClosed() {
 			s.Breaker = BreakerHalfOpen
 		}
 		all[country] = s

@@ -40,7 +40,7 @@ type Config struct {
 	// it could list.
 	Providers func(context.Context) ([]registry.ID, error)
 
-	// Wait is measured from the first attempt to publish a table.
+	// Poll, Wait and MaxMembers are settings. Wait is measured from the first attempt to publish a table.
 	Poll       time.Duration `default:"15m" min:"1s" max:"24h" help:"how often to poll vaults for members who joined or left: 1s to 24h"`
 	Wait       time.Duration `default:"6h" max:"168h" help:"how long a table waits for an unreachable vault: 0 to 168h"`
 	MaxMembers int           `default:"100000" min:"1" help:"maximum members per vault; no table is published while a vault exceeds it"`
@@ -137,8 +137,8 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 	l.ID = q.ID
 	l.Title = q.Texts["en"]["title"]
 	l.Actions = []grant.Action{grant.Read}
-	l.Terms = &grant.Terms{URI: compare.URL(domain, compare.PathQuestions), S256: q.Digest}
-	l.RedirectURI = compare.URL(domain, pathJoined)
+	l.Terms = &grant.Terms{URI: compare.URLOnDomain(domain, compare.PathQuestions), S256: q.Digest}
+	l.RedirectURI = compare.URLOnDomain(domain, pathJoined)
 	return l
 }
 

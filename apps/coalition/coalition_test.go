@@ -116,7 +116,7 @@ func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		second, third := s.world.Vault(nil), s.world.Vault(nil)
+		second, third := s.world.NewVault(nil), s.world.NewVault(nil)
 
 		// The coalition learns of the second vault from a member's move.
 		alice, old := s.addMember(s.vault, answer(0, 0))
@@ -180,7 +180,7 @@ func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
 func TestPublishWaitsForUnreachableGate(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		unreachable := s.world.Vault(nil)
+		unreachable := s.world.NewVault(nil)
 		s.addMember(s.vault, answer(0, 0))
 		_, g := s.addMember(unreachable, answer(0, 1))
 		s.get(s.request().Approved(g))

@@ -43,8 +43,8 @@ func newFixture(t *testing.T, links ...grant.LinkAsk) *fixture {
 	s := &fixture{
 		T:     t,
 		world: w,
-		vault: w.Vault(nil),
-		self:  w.Company(nil),
+		vault: w.NewVault(nil),
+		self:  w.NewCompany(nil),
 		file:  filepath.Join(t.TempDir(), "rows"),
 		now:   time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC),
 	}

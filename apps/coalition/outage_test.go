@@ -124,7 +124,7 @@ func TestTableIsDelayedIfMembersCannotBeListed(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.addMember(s.vault, answer(0, 0))
-		unreachable := s.world.Vault(nil)
+		unreachable := s.world.NewVault(nil)
 		unreachable.SetHandler(http.HandlerFunc(gatetest.RespondUnavailable))
 		gateDown := func() { s.listProviders(nil, unreachable.ID) }
 		registryDown := func() { s.listProviders(errors.New("no node answers")) }
@@ -147,7 +147,7 @@ func TestTableIsDelayedIfMembersCannotBeListed(t *testing.T) {
 func TestOnlyFailedReadsAreRetried(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		other := s.world.Vault(nil)
+		other := s.world.NewVault(nil)
 		reason := atomic.Value{}
 		s.listProviders(nil, other.ID)
 		s.addMember(s.vault, answer(0, 0))
@@ -209,7 +209,7 @@ func TestVaultWithTooManyMembersIsLeftOutOfTable(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
-		other := s.world.Vault(nil)
+		other := s.world.NewVault(nil)
 		s.listProviders(nil, other.ID)
 		s.addMember(s.vault, answer(0, 0))
 		s.addMember(s.vault, answer(0, 1))
@@ -250,7 +250,7 @@ func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
-		full := s.world.Vault(nil)
+		full := s.world.NewVault(nil)
 		s.listProviders(nil, full.ID)
 		s.addMember(full, answer(0, 0))
 		alice, old := s.addMember(s.vault, answer(0, 1))

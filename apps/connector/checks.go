@@ -17,9 +17,9 @@ import (
 
 const healthEvery = 5 * time.Second
 
-// Checks returns the connector's readiness checks. Only the store check can fail. The others only warn, because a connector that
-// cannot sign anyone in must still receive revocations.
-func (c *Connector) Checks() readiness.CheckList {
+// ReadinessChecks returns the connector's readiness checks. Only the store check can fail. The others only warn, because a
+// connector that cannot sign anyone in must still receive revocations.
+func (c *Connector) ReadinessChecks() readiness.CheckList {
 	var webhooks []string
 	hooks := c.Webhooks.Stats()
 	for _, a := range c.Store.Applications() {

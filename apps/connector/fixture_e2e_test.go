@@ -80,7 +80,7 @@ func newFixture(t *testing.T, store string, connectors int, seed uint64) *fixtur
 	s := &fixture{
 		T:            t,
 		World:        w,
-		vault:        w.Vault(nil),
+		vault:        w.NewVault(nil),
 		random:       rand.New(rand.NewPCG(seed, 0)),
 		lastDuration: map[string]time.Duration{},
 	}

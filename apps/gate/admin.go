@@ -26,11 +26,11 @@ import (
 
 // Argument and result types of the administrative operations.
 type (
-	FolderInfo   = folders.FolderInfo
-	FolderFilter = folders.FolderFilter
-	MappedFolder = folders.Assignment
-	DamagedFile  = damage.DamagedFile
-	Orphan       = files.Orphan
+	FolderInfo       = folders.FolderInfo
+	FolderFilter     = folders.FolderFilter
+	FolderAssignment = folders.Assignment
+	DamagedFile      = damage.DamagedFile
+	Orphan           = files.Orphan
 )
 
 // CustomerManager returns the API for managing customers and invitations.
@@ -46,12 +46,12 @@ func (g *Gate) EachFolder(ctx context.Context, filter FolderFilter, fn func(Fold
 // name, the strand gets a random path that is mapped to the folder.
 //
 // AssignFolder is idempotent. A new assignment fails unless the registry proves that the passport is active.
-func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (MappedFolder, error) {
+func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID, folderName string) (FolderAssignment, error) {
 	if err := rows.ReadOnlyMode(g.config.ReadOnly).CheckWritable(); err != nil {
-		return MappedFolder{}, err
+		return FolderAssignment{}, err
 	}
-	if err := g.folders.RequireActivePassport(ctx, passport, folderName); err != nil {
-		return MappedFolder{}, err
+	if err := g.folders.RequireActivePassportOrFolderOwner(ctx, passport, folderName); err != nil {
+		return FolderAssignment{}, err
 	}
 
 	p, err := g.folders.AssignFolder(ctx, passport, strandID, folderName)
@@ -75,7 +75,7 @@ func (g *Gate) AssignFolder(ctx context.Context, passport registry.ID, strandID,
 // has moved to another vault. If the folder has live grants and the gate cannot get a proof of the passport, RemoveFolder changes
 // nothing and fails with grant.CountryUnreachable. A holder whose last folder is removed needs a new invitation.
 func (g *Gate) RemoveFolder(ctx context.Context, folderPath string) error {
-	return g.folders.RemoveAt(ctx, folderPath)
+	return g.folders.RemoveByPath(ctx, folderPath)
 }
 
 // UnassignFolder undoes AssignFolder at a gate with an upstream. It ends grants as RemoveFolder does, but leaves the upstream's
@@ -100,7 +100,7 @@ func (g *Gate) SetCustomerBlocked(ctx context.Context, passport registry.ID, blo
 // RemoveFile removes a file permanently, including its versions in the trash. The filePath argument is the folder's path and the
 // file's name, joined by "/".
 func (g *Gate) RemoveFile(ctx context.Context, filePath string) error {
-	return g.files.Remove(ctx, filePath)
+	return g.files.RemoveFilePermanently(ctx, filePath)
 }
 
 // RotateTokenSecret replaces the secret that protects access tokens, for example after the store has leaked. It takes about a second.

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestAddFolderRequiresActivePassport(t *testing.T) {
+func TestAssignFolderRequiresActivePassport(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		closed := s.NewPassport()

@@ -20,7 +20,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record that a few folders exist at the upstream, so that the gate notices if the upstream loses its disk.
-		g.stopped.Go(func() { g.upstream.RecordWhetherFirstFoldersExist(ctx) })
+		g.stopped.Go(func() { g.upstream.SeedDataLossCheck(ctx) })
 		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}
 

@@ -178,7 +178,7 @@ func (s *scene) readers(n int) []reader {
 		s.noError(h.session.Put(s.Context(), h.path, "f.json", textUpload(string(make([]byte, 1000)))))
 		holders = append(holders, h)
 		if len(shops) < 10 {
-			shops = append(shops, s.Company(nil))
+			shops = append(shops, s.NewCompany(nil))
 		}
 	}
 

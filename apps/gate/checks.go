@@ -31,7 +31,7 @@ func (g *Gate) ReadinessChecks(ctx context.Context) readiness.CheckList {
 		return list
 	}
 
-	p, err := g.provider.Record(ctx)
+	p, err := g.provider.LookUpRecord(ctx)
 	if err == nil && p.PartyIfFresh(lookups.MaxProofAge, g.now()).Unproved != nil {
 		err = p.PartyIfFresh(lookups.MaxProofAge, g.now()).Unproved
 	}

@@ -292,7 +292,7 @@ func TestFolderOwnerCanBeConfirmedAfterPassportDeactivation(t *testing.T) {
 }
 
 // The restore brings Carol's deleted folder back into the trash, although the upstream folder has since been assigned to Alice.
-func TestReassignedFolderIsUnaffectedByOldTrash(t *testing.T) {
+func TestRestoredTrashDoesNotAffectReassignedFolder(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.noError(s.assign(s.carol, s.folder))
 		s.backUp()

@@ -132,7 +132,7 @@ func TestExpiredGrantIsRejectedDuringRegistryOutage(t *testing.T) {
 	})
 }
 
-func TestSweepFinishesEraseAfterClockIsSetBack(t *testing.T) {
+func TestMaintenanceFinishesEraseAfterClockIsSetBack(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newClockScene(t)

@@ -80,7 +80,7 @@ func (cs *CustomerManager) runErase(ctx context.Context, passport registry.ID, s
 		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunDueJobs(ctx)
 	}
 	if err == nil && !known {
-		known, err = cs.eraser.EraseUnknown(ctx, passport, search)
+		known, err = cs.eraser.EraseNonCustomer(ctx, passport, search)
 	}
 	if err != nil {
 		return EraseResult{Known: known}, err
@@ -92,7 +92,7 @@ func (cs *CustomerManager) runErase(ctx context.Context, passport registry.ID, s
 	failures := []error{cs.parties.RemoveFromCaches(passport)}
 	failures = append(failures, cs.maintenance.RunDueJobs(ctx)) // deletes the blobs
 	if search && done.DeletionBlocked == nil {
-		failures = append(failures, cs.eraser.CleanFiles(ctx))
+		failures = append(failures, cs.eraser.DeleteOrphansOfErasedCustomers(ctx))
 	}
 	if search {
 		failures = append(failures, cs.eraser.DeleteRowsOfErasedCustomers(ctx))

@@ -376,7 +376,7 @@ func TestStrandPathDoesNotRevealUpstreamFolderName(t *testing.T) {
 		s.noError(os.MkdirAll(folder, 0o700))
 		s.noError(os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600))
 		p := must(g.AssignFolder(ctx, s.alice.ID, "mail", name))
-		s.equal("repeated AddFolder", must(g.AssignFolder(ctx, s.alice.ID, "mail", name)), gate.MappedFolder{Path: p.Path, Folder: name})
+		s.equal("repeated AddFolder", must(g.AssignFolder(ctx, s.alice.ID, "mail", name)), gate.FolderAssignment{Path: p.Path, Folder: name})
 		s.notContains(p.Path, "annabella")
 
 		for _, taken := range []string{"users", name, name + "/x"} {

@@ -22,21 +22,21 @@ var deletionsOnRequest = map[string]string{
 	"data.go ownData":               "a holder deletes a file",
 	"handlers.go deleteFolder":      "a holder deletes a place",
 
-	"internal/erase/eraser.go CleanFiles":            "the provider erases a customer",
-	"internal/erase/eraser.go Erase":                 "the provider erases a customer",
-	"internal/erase/eraser.go EraseUnknown":          "the provider erases a customer",
-	"internal/erase/eraser.go CheckDeletionAllowed":  "the provider erases a customer",
-	"internal/files/backend_blob.go Write":           "a holder deletes a file",
-	"internal/files/backend_blob.go put":             "a refused upload drops its own blob",
-	"internal/files/backend_upstream.go ClearFolder": "a holder or the provider removes a place",
-	"internal/files/backend_upstream.go Write":       "a holder deletes a file",
-	"internal/files/backend_upstream.go add":         "a refused upload drops its own file",
-	"internal/files/backend_upstream.go delete":      "a holder or the provider deletes a file",
-	"internal/files/backend_upstream.go remove":      "the provider removes a file",
-	"internal/files/files.go Remove":                 "the provider removes a file",
-	"internal/folders/admin.go RemoveAt":             "the provider removes a place",
-	"internal/folders/folders.go Delete":             "a holder deletes a place",
-	"internal/folders/folders.go remove":             "a holder or the provider removes a place",
+	"internal/erase/eraser.go DeleteOrphansOfErasedCustomers": "the provider erases a customer",
+	"internal/erase/eraser.go Erase":                          "the provider erases a customer",
+	"internal/erase/eraser.go EraseNonCustomer":               "the provider erases a customer",
+	"internal/erase/eraser.go CheckDeletionAllowed":           "the provider erases a customer",
+	"internal/files/backend_blob.go Write":                    "a holder deletes a file",
+	"internal/files/backend_blob.go put":                      "a refused upload drops its own blob",
+	"internal/files/backend_upstream.go ClearFolder":          "a holder or the provider removes a place",
+	"internal/files/backend_upstream.go Write":                "a holder deletes a file",
+	"internal/files/backend_upstream.go add":                  "a refused upload drops its own file",
+	"internal/files/backend_upstream.go delete":               "a holder or the provider deletes a file",
+	"internal/files/backend_upstream.go remove":               "the provider removes a file",
+	"internal/files/files.go RemoveFilePermanently":           "the provider removes a file",
+	"internal/folders/admin.go RemoveByPath":                  "the provider removes a place",
+	"internal/folders/folders.go Delete":                      "a holder deletes a place",
+	"internal/folders/folders.go remove":                      "a holder or the provider removes a place",
 }
 
 // A gate that runs on a copy of the store must not delete the original gate's files. files.Deleter enforces that rule, by
@@ -90,9 +90,9 @@ func isDeletion(n ast.Node) bool {
 	}
 
 	switch method.Sel.Name {
-	case "ClearFolder", "ForOperatorRequest", "RemoveAt", "RemoveFile", "RemoveFolder":
+	case "ClearFolder", "ForOperatorRequest", "RemoveByPath", "RemoveFile", "RemoveFilePermanently", "RemoveFolder":
 		return true
-	case "BeginErase", "CleanFiles", "Erase", "EraseUnknown", "runErase":
+	case "BeginErase", "DeleteOrphansOfErasedCustomers", "Erase", "EraseNonCustomer", "runErase":
 		return true
 	case "Delete", "delete", "Remove", "remove", "RemoveAll":
 		// Exclude deletions of rows and temporary files. Such calls have one argument, or their first argument is a transaction

@@ -186,7 +186,7 @@ func TestEraseLeavesNoTraceOnDisk(t *testing.T) {
 	})
 }
 
-func TestSweepFinishesInterruptedErase(t *testing.T) {
+func TestMaintenanceFinishesInterruptedErase(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		ctx := t.Context()
@@ -240,7 +240,7 @@ func TestPurgeDoesNotDeleteReassignedFolder(t *testing.T) {
 	})
 }
 
-func TestCompanyKeepsReceiptsWhenErasedAsCustomer(t *testing.T) {
+func TestErasingCompanyAsCustomerKeepsItsGranteeReceipts(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

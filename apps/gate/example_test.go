@@ -97,7 +97,7 @@ func exampleProvider(endpoint string, key jws.Signer) (_ registry.ID, _ *registr
 	}
 
 	country := rogue.New()
-	provider := country.Create(record)
+	provider := country.CreateRecord(record)
 	country.SetOrgStatus(provider, registry.OrgActive, 1)
 
 	node := rogue.NewNode()

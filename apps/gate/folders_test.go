@@ -76,7 +76,7 @@ func (s *scene) folders(filter gate.FolderFilter) (all []gate.FolderInfo) {
 
 // There are four folders. "purchases" (from the scene) and "quiet" are empty, but are in the passport. "filled" has a file. Only
 // "unused" is empty and also missing from the passport.
-func TestSweepRemovesOnlyUnusedEmptyFolders(t *testing.T) {
+func TestMaintenanceRemovesOnlyUnusedEmptyFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

@@ -103,7 +103,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	g.assemble()
 	// Reuse the identity from the last run, so that the gate can serve before the registry responds.
 	if lastIdentity.Issuer != "" && lastIdentity.Key == c.Key.Public().Multikey() {
-		g.provider.RestoreIdentity(lastIdentity)
+		g.provider.SetIdentityFromLastRun(lastIdentity)
 	}
 
 	// Upgrade the format of a store whose token secret never expires. A failure, such as a full disk, must not keep the gate from

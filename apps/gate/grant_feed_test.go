@@ -75,7 +75,7 @@ func (s *scene) counts() func() string {
 
 // The gate posts a notice to a company when the holder deposits or revokes the company's grant, or changes a subscribed file.
 // With NoNotices set, it posts none.
-func TestCompanyIsNotifiedOnlyOfHoldersChanges(t *testing.T) {
+func TestCompanyIsNotifiedOnlyOfChangesByHolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, off := range []bool{false, true} {
 			var s *scene

@@ -237,7 +237,7 @@ func TestOnlyHolderAndCompanyCanRevokeGrant(t *testing.T) {
 
 		// Neither another holder nor another company can revoke the grant. The shop cannot revoke it with its read token either.
 		s.wantReason(vault.NotFound, errOf(s.NewPassport().SessionAt(s.vault).Revoke(t.Context(), g.Name)))
-		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
+		s.wantReason(vault.NotFound, errOf(s.vault.Client().As(s.NewCompany(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
 		s.wantReason(vault.WrongScope, errOf(s.shopSession(g).Revoke(t.Context(), g.Name)))
 
 		// The shop can revoke with a token of scope "grantee".

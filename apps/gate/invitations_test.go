@@ -130,7 +130,7 @@ func TestFolderIsReleasedWhenItsInvitationEnds(t *testing.T) {
 	})
 }
 
-func TestRecoveringInvitationsDoesNotIssueNewCodes(t *testing.T) {
+func TestInvitationBatchWithRecoverIssuesNoNewCodes(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
@@ -201,7 +201,7 @@ func TestInvitationWithFoldersCannotCreateNewFolder(t *testing.T) {
 		s.contains(errOf(rows.ReadPage[int64](t.Context(), rows.NewStore(s.rows), rows.PrefixInvitation, "", 1)).Error(), "damaged")
 
 		// A current wallet does not send the code to a different vault.
-		other := s.Vault(nil)
+		other := s.NewVault(nil)
 		session := bob.SessionAt(other)
 		other.SetHandler(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another vault has got a request") }))
 		s.wantReason(vault.Invalid, errOf(session.Place(t.Context(), "new", code)))

@@ -13,7 +13,7 @@ import (
 
 // A second gate knows the passport and the company only from the shared store. It queries a lagging registry node, which has
 // neither record yet. The gate must not conclude that the records were deleted.
-func TestLaggingNodeDoesNotMakeRecordSeemDeleted(t *testing.T) {
+func TestRecordMissingAtLaggingNodeIsNotTreatedAsDeleted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		catchesUp bool

@@ -118,7 +118,7 @@ func TestMigrationRejectsTruncatedJournal(t *testing.T) {
 	})
 }
 
-func TestFlushingFailsIfJournalCannotBeWritten(t *testing.T) {
+func TestJournalFlushFailsIfJournalCannotBeWritten(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()
 		s := newJournalScene(t, nil)

@@ -105,7 +105,7 @@ func (s *journalScene) loseAFile() {
 
 // Gate "b" is stopped during the first rollback, and runs alone during the second. Each rollback must be reported as a lost
 // period.
-func TestGateReportsBothOfTwoRollbacks(t *testing.T) {
+func TestEachRollbackIsReportedAsSeparateLoss(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		a := s.vault.Gate

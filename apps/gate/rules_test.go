@@ -50,8 +50,8 @@ type rulesScene struct {
 func newRulesScene(t *testing.T) *rulesScene {
 	s := &rulesScene{scene: newScene(t, nil)}
 	bob := s.NewPassport()
-	other := s.Provider("https://other.example/")
-	bounded := s.Company(&registry.Bounds{Life: 90, Retention: 90, Frequency: registry.Frequency{N: 4, Per: 30}})
+	other := s.NewProvider("https://other.example/")
+	bounded := s.NewCompany(&registry.Bounds{Life: 90, Retention: 90, Frequency: registry.Frequency{N: 4, Per: 30}})
 
 	s.keys = map[string]jws.Signer{
 		"grant":     s.alice.Grant.Key,

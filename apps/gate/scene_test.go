@@ -39,8 +39,8 @@ func newScene(t testing.TB, configure func(*gate.Config)) *scene {
 
 func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
 	s := &scene{TB: w.T, World: w}
-	s.vault = s.Vault(configure)
-	s.shop = s.Company(nil)
+	s.vault = s.NewVault(configure)
+	s.shop = s.NewCompany(nil)
 	s.alice = s.NewPassport()
 	s.strand = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
 	s.path = s.strand.Strand.Path

@@ -155,7 +155,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 			t.Put(rows.KeyGate, storeRow)
 			// Add this gate to the store's owners. That does not let it delete a restored store's files, because the row at
 			// rows.KeyCopy still forbids deletions at all gates.
-			rollback.AddStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseCopyName(t, storeRow.StoreID()))
+			rollback.PutStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseCopyName(t, storeRow.StoreID()))
 		}
 
 		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)

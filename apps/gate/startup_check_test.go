@@ -353,7 +353,7 @@ func TestGateWithoutCustomersMayChangeItsStores(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewForSynctest(t)
 		s := storeScene{&scene{TB: t, World: w}, w.CreateMissingStores}
-		s.vault = w.Vault(func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
+		s.vault = w.NewVault(func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
 		s.start(s.configWith(noStores))
 	})
 }
@@ -381,7 +381,7 @@ func TestSecondGateMustShareFileStorage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			gatetest.RunInSynctest(t, func(t *testing.T) {
 				w := gatetest.NewForSynctest(t)
-				first := w.Vault(func(c *gate.Config) {
+				first := w.NewVault(func(c *gate.Config) {
 					if test.atUpstream {
 						c.Upstream = upstreamOf(t, webDAV(t.TempDir()))
 					}

@@ -183,7 +183,7 @@ var states = []struct {
 }
 
 // Alice has given a shop a grant to read and append. In each state, all eight actions must have the listed outcomes.
-func TestActionsAreAllowedOnlyInTheRightStates(t *testing.T) {
+func TestAccessDependsOnPassportCompanyAndProviderState(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
@@ -317,7 +317,7 @@ func TestTokenRequestForUnknownGrantSkipsRegistryLookup(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)
-		stranger := s.Company(nil)
+		stranger := s.NewCompany(nil)
 
 		// The response is the same for another company's grant as for a grant that does not exist.
 		var answers []string
@@ -364,7 +364,7 @@ func TestRateLimitAppliesPerClientAddress(t *testing.T) {
 func TestDiscoverRejectsGateOfAnotherProvider(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
-		impostor := s.Provider(s.vault.URL)
+		impostor := s.NewProvider(s.vault.URL)
 		s.wantReason(vault.WrongGate, errOf(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
 	})
 }

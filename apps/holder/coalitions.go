@@ -70,7 +70,7 @@ func (co *Coalitions) SubmitAnswer(ctx context.Context, c *compare.CoalitionClie
 		return nil, err
 	}
 
-	s, path, err := co.vaults.Session(ctx, want.ID)
+	s, path, err := co.vaults.SessionForStrand(ctx, want.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -118,7 +118,7 @@ func (co *Coalitions) ReadAnswer(ctx context.Context, c *compare.CoalitionClient
 		return nil, false, nil
 	}
 
-	s, path, err := co.vaults.Session(ctx, d.Strand.ID)
+	s, path, err := co.vaults.SessionForStrand(ctx, d.Strand.ID)
 	if err != nil {
 		return nil, false, err
 	}
@@ -150,7 +150,7 @@ func (co *Coalitions) WithdrawAnswers(ctx context.Context, coalition registry.ID
 	var err error = registry.Errorf(registry.NotFound, "you have given no comparison answer to %s", coalition)
 	for _, d := range co.record.strands() {
 		if compare.IsAnswerStrandID(d.Strand.ID, coalition) {
-			if err = co.vaults.Remove(ctx, d.Strand.ID); err != nil {
+			if err = co.vaults.RemoveStrand(ctx, d.Strand.ID); err != nil {
 				break
 			}
 		}

@@ -72,7 +72,7 @@ func (ls *IdentityLinks) List(ctx context.Context) (list []*IdentityLink, err er
 		return nil, nil
 	}
 
-	s, path, err := ls.vaults.Session(ctx, LinksStrand)
+	s, path, err := ls.vaults.SessionForStrand(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (ls *IdentityLinks) VerifyAndStore(ctx context.Context, a *grant.Attestatio
 		}
 	}
 
-	s, path, err := ls.vaults.Session(ctx, LinksStrand)
+	s, path, err := ls.vaults.SessionForStrand(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}
@@ -247,7 +247,7 @@ func (ls *IdentityLinks) Remove(ctx context.Context, nameOrKind string) (*Identi
 			"so type the name (bciq…) of the one to remove", len(list), nameOrKind))
 	}
 
-	s, path, err := ls.vaults.Session(ctx, LinksStrand)
+	s, path, err := ls.vaults.SessionForStrand(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ type moveFixture struct {
 func afterFirstCopy(t *testing.T, test func(m moveFixture)) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewForSynctest(t)
-		gate := w.Vault(nil)
+		gate := w.NewVault(nil)
 		session := w.NewPassport().SessionAt(gate)
 		newFolder := func(name string) folder {
 			place := rogue.Must(session.Place(t.Context(), name, ""))

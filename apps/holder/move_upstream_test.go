@@ -149,8 +149,8 @@ func moveFromFaultyUpstream(t *testing.T, random *rand.Rand) {
 
 	w := gatetest.NewForSynctest(t)
 	behind := rogue.Must(upstream.New(memnet.Serve(t, server).URL, upstream.Options{Transport: memnet.Transport()}))
-	old := w.Vault(func(c *gate.Config) { c.Upstream = behind })
-	next := w.Vault(nil)
+	old := w.NewVault(func(c *gate.Config) { c.Upstream = behind })
+	next := w.NewVault(nil)
 	anna := w.NewPassport()
 	from := registry.Strand{ID: "purchases", Provider: old.ID}
 	from.Path = rogue.Must(old.Gate.AssignFolder(ctx, anna.ID, from.ID, oldFolder)).Path

@@ -181,7 +181,7 @@ func (rc *Receipts) CalculateDebts(ctx context.Context, grants []*Grant) (_ debt
 		_, err := rc.FetchAndVerify(ctx, grants)
 		errs = errors.Join(errs, err)
 		for _, g := range grants {
-			line := debts.NewGrantDebt(g.Name, &g.grant.Content, g.receipts, rc.device.now())
+			line := debts.NewLine(g.Name, &g.grant.Content, g.receipts, rc.device.now())
 			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
 			line.Company = g.Company
 			line.Complete = err == nil && g.held != lifecycle.Unknown && begun

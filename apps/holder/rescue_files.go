@@ -80,7 +80,7 @@ func (r rescue) uploadName(ctx context.Context, f copyfile.File) (as string, _ e
 
 func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.File, as string) error {
 	err := r.device.RetryOnTemporaryError(ctx, func() error {
-		content, err := from.Content(f)
+		content, err := from.OpenFile(f)
 		if err != nil {
 			return err
 		}

@@ -268,7 +268,7 @@ func TestCollectorKeepsOfferListUpToDate(t *testing.T) {
 	})
 }
 
-func TestOfferLimitAffectsLargestCompanyFirst(t *testing.T) {
+func TestListLimitTrimsCompanyWithMostOffersFirst(t *testing.T) {
 	offer := strings.Repeat("x", 1000)
 	all := []Company{
 		{ID: "many", Record: []byte("{}"), Offers: slices.Repeat([]string{offer}, 20)},

@@ -42,7 +42,7 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 
 	r.Trust = r.File
 	if r.Zone.Root != nil {
-		if r.zone, err = zonewatch.Open(r.Zone, data, metrics); err != nil {
+		if r.zone, err = zonewatch.OpenFollower(r.Zone, data, metrics); err != nil {
 			return err
 		}
 		r.Trust = trustfile.OverrideSigners(r.zone, r.File.Trust)

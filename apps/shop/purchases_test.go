@@ -31,8 +31,8 @@ type customer struct {
 // newCustomer starts a shop and a vault. Each of Alice's purchases costs 20.00, and each POST /buy adds olive oil for €11.
 func newCustomer(t *testing.T) *customer {
 	w := gatetest.New(t)
-	v := w.Vault(nil)
-	org := w.Company(nil)
+	v := w.NewVault(nil)
+	org := w.NewCompany(nil)
 	alice := w.NewPassport()
 	r := w.NewResolver()
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path

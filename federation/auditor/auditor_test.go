@@ -174,7 +174,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 }
 
 // Bad data that is not signed with the log's key fails one audit, but does not stop later audits.
-func TestUnsignedBadDataIsNotReportedAsMisbehaviour(t *testing.T) {
+func TestForgedResponseIsNotReportedAsMisbehaviour(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	forged := f.Fork()

@@ -146,7 +146,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 
 	for _, leaf := range leaves {
 		if checkRoots && leaf.Type() == merkle.TypeSeal {
-			root, err := s.update.MapRoot()
+			root, err := s.update.ComputeMapRoot()
 			if err != nil {
 				return s, err
 			}
@@ -165,7 +165,7 @@ func (m *mirror) replay(leaves []merkle.Leaf, checkRoots bool) (s step, err erro
 	}
 
 	s.log, s.pieces = m.log.Append(leaves...)
-	_, err = s.update.MapRoot() // verifies the rows that were read since the last seal
+	_, err = s.update.ComputeMapRoot() // verifies the rows that were read since the last seal
 	return s, err
 }
 

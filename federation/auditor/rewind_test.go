@@ -187,7 +187,7 @@ func TestRewindIsRetriedOnlyAfterTransientError(t *testing.T) {
 	}
 }
 
-func TestTransientErrorIncludesNoAdvice(t *testing.T) {
+func TestTransientRewindErrorOmitsRecoveryAdvice(t *testing.T) {
 	t.Parallel()
 	for _, err := range []error{errFormerFile(syscall.EMFILE), syscall.ENOSPC} {
 		if got := adviseOnFormer(err, "data/former"); got.Error() != err.Error() {

@@ -97,7 +97,7 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 
 // Deleting auditedFile is the documented way to restart an audit. The state is then ahead of the audit, which must not be
 // reported as damage.
-func TestRestartedAuditReportsNoDamage(t *testing.T) {
+func TestDeletingAuditedFileIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)

@@ -45,7 +45,7 @@ func (c *CountryRequestBuilder) AddKeys(ctx context.Context, entry *CountryChang
 		return err
 	}
 
-	signer, err := c.env.Keys.Key(c.voter.CheckpointKey)
+	signer, err := c.env.Keys.LoadSigner(c.voter.CheckpointKey)
 	if err != nil {
 		return err
 	}

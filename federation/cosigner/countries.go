@@ -113,7 +113,7 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 		return nil, err
 	}
 
-	p.Metrics.MustRegister(zonewatch.Metrics(z.follower))
+	p.Metrics.MustRegister(zonewatch.NewMetricsCollector(z.follower))
 	parts.Public = z.onceAssigned(parts.Public)
 	p.following = z
 	parts.Run = z.start(ctx)

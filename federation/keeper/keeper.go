@@ -83,7 +83,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		return nil, err
 	}
 
-	k.Metrics.MustRegister(zonewatch.Metrics(k.follower))
+	k.Metrics.MustRegister(zonewatch.NewMetricsCollector(k.follower))
 	look := func() {
 		if k.Now().Sub(k.asked).Abs() >= askEvery {
 			k.askEndpoints(ctx)

@@ -43,5 +43,5 @@ func (d LogDir) SaveEvidence(e audit.Evidence, leaves ...io.Reader) (path string
 
 	content := io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...))
 	temporary := d.FilePath(rand.Text() + vfsutil.TemporarySuffix)
-	return path, durable.WriteVia(temporary, path, content, 0o600)
+	return path, durable.WriteViaTempFile(temporary, path, content, 0o600)
 }

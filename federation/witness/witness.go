@@ -241,7 +241,7 @@ func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 		return nil
 	}
 
-	if err := vfsutil.Replace(l.dir.FilePath(checkpointFile), []byte(next.Note), 0o600); err != nil {
+	if err := vfsutil.ReplaceFile(l.dir.FilePath(checkpointFile), []byte(next.Note), 0o600); err != nil {
 		return err
 	}
 	l.last.Store(next)
@@ -279,6 +279,6 @@ func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.Add
 
 	path := l.dir.FilePath("unproved")
 	evidence := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}
-	err := vfsutil.Replace(path, evidence.Line(), 0o600)
+	err := vfsutil.ReplaceFile(path, evidence.Line(), 0o600)
 	w.config.Log.Warn("a checkpoint came with an invalid proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
 }

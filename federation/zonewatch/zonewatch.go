@@ -104,9 +104,9 @@ func sourceWarnings(f *federation.Follower) (warnings []string) {
 	return warnings
 }
 
-// Metrics returns a collector for the zone's metrics. Each metric has one value per signed file, distinguished by the label
-// "role".
-func Metrics(f *federation.Follower) metric.CollectorFunc {
+// NewMetricsCollector returns a collector for the zone's metrics. Each metric has one value per signed file, distinguished by the
+// label "role".
+func NewMetricsCollector(f *federation.Follower) metric.CollectorFunc {
 	return func(s metric.SampleWriter) {
 		roles := []federation.Role{{Name: "timestamp", Validity: federation.TimestampValidity}} // a missing zone counts as expired
 		if zone := f.Zone(); zone != nil {
@@ -121,14 +121,14 @@ func Metrics(f *federation.Follower) metric.CollectorFunc {
 	}
 }
 
-// Open returns a Follower with the zone loaded from its local copy in the server's data directory, and registers its metrics. It
-// makes no network request.
-func Open(c federation.Config, dataDir string, metrics prometheus.Registerer) (*federation.Follower, error) {
+// OpenFollower returns a Follower with the zone loaded from its local copy in the server's data directory, and registers its
+// metrics. It makes no network request.
+func OpenFollower(c federation.Config, dataDir string, metrics prometheus.Registerer) (*federation.Follower, error) {
 	c.Dir = federation.Dir(filepath.Join(dataDir, "zone"))
 	f, err := federation.NewFollower(c)
 	if err != nil {
 		return nil, fmt.Errorf("zone-root: %w", err)
 	}
-	metrics.MustRegister(Metrics(f))
+	metrics.MustRegister(NewMetricsCollector(f))
 	return f, f.Load()
 }

@@ -55,15 +55,15 @@ var ownTimeline = lastbackup.NewTimeline("own")
 
 // sourceOf returns a fake server that sends the given content, and then returns the given error, which may be nil.
 func sourceOf(content []byte, condition BackupHealth, failure error) BackupSource {
-	return sourceWith(Result{Series: "a", Timeline: ownTimeline, Condition: condition}, func(w io.Writer) error {
+	return sourceWith(BackupMetadata{Series: "a", Timeline: ownTimeline, Condition: condition}, func(w io.Writer) error {
 		_, err := w.Write(content)
 		return errors.Join(err, failure)
 	})
 }
 
 // sourceWith returns a fake server. Like a gate, the server announces the result in advance, except for the Condition field.
-func sourceWith(result Result, copyTo func(io.Writer) error) BackupSource {
-	stream := BackupStream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (Result, error) { return result, copyTo(w) }}
+func sourceWith(result BackupMetadata, copyTo func(io.Writer) error) BackupSource {
+	stream := BackupStream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (BackupMetadata, error) { return result, copyTo(w) }}
 	stream.Expected.Condition = Good
 	return BackupSource{
 		Open:         func() (BackupStream, error) { return stream, nil },
@@ -257,7 +257,7 @@ func TestEncryptionUsesConstantMemory(t *testing.T) {
 		}
 	}
 
-	from := sourceWith(Result{}, func(w io.Writer) error {
+	from := sourceWith(BackupMetadata{}, func(w io.Writer) error {
 		for range size / len(block) {
 			_, err := w.Write(block)
 			check(t, err)

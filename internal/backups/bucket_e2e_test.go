@@ -190,7 +190,7 @@ func TestLockedBackupIsRecoverableAfterDeletionOrOverwrite(t *testing.T) {
 func TestChangeFileCanBeStoredDuringFullBackupUpload(t *testing.T) {
 	f := newBucketFixture(t, storagetest.StartMinIO(t))
 	source := func(size int, meanwhile func()) BackupSource {
-		return sourceWith(Result{Series: "a", Timeline: ownTimeline, Index: 1}, func(w io.Writer) error {
+		return sourceWith(BackupMetadata{Series: "a", Timeline: ownTimeline, Index: 1}, func(w io.Writer) error {
 			_, err := w.Write(make([]byte, size))
 			meanwhile()
 			return err

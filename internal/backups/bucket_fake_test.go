@@ -166,7 +166,7 @@ func TestRestoreIgnoresUnencryptedFilesInBucket(t *testing.T) {
 	}
 }
 
-func TestPlannedRestoreRejectsPlaintextNamedAsEncrypted(t *testing.T) {
+func TestRestoreRejectsUnencryptedFileWithAgeSuffix(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "a-20260101T000000Z.backup.age")
 	check(t, os.WriteFile(path, []byte("rows"), 0o600))

@@ -204,7 +204,7 @@ func TestFailedDeletionDoesNotDelayNextBackup(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	check(t, f.saveAndKeep(sourceWith(Result{Series: "a", Timeline: ownTimeline}, func(w io.Writer) error {
+	check(t, f.saveAndKeep(sourceWith(BackupMetadata{Series: "a", Timeline: ownTimeline}, func(w io.Writer) error {
 		copied.Store(true)
 		return writeRows(w)
 	}), 1))

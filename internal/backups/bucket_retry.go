@@ -57,7 +57,7 @@ func isTransient(err error) bool {
 		return false
 	}
 	cutOff := errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF)
-	return cutOff || stall.IsStallError(err) || s3.IsUnavailable(err)
+	return cutOff || stall.IsUnresponsiveError(err) || s3.IsUnavailable(err)
 }
 
 // The method retry repeats a request while the service is unavailable. The request must call the "alive" callback to show

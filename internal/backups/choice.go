@@ -98,11 +98,11 @@ func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is like Input.Open, unless PlanRestore has selected the backup. For such a backup, it uses Input.OpenFile, which has
-// stricter checks than Input.Open.
+// Open is like Input.Open, unless PlanRestore has selected the backup. For such a backup, it uses Input.OpenCatalogFile, which
+// has stricter checks than Input.Open.
 func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
-		return ch.OpenFile(ctx, ch.candidates[i].File)
+		return ch.OpenCatalogFile(ctx, ch.candidates[i].File)
 	}
 	return ch.Input.Open(ctx, location)
 }

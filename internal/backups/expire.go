@@ -21,7 +21,7 @@ const minKeepBefore = 2
 
 // expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep, counting
 // back from the last complete backup. It also drops the removed backups from earlier.files.
-func (j job) expireBefore(ctx context.Context, earlier *series, expected Result) []string {
+func (j job) expireBefore(ctx context.Context, earlier *series, expected BackupMetadata) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.Now())
 	if !found || j.Keep == 0 {

@@ -39,7 +39,7 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 			check(t, os.WriteFile(pathOf(file), nil, 0o600))
 		}
 
-		from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, writeRows)
+		from := sourceWith(BackupMetadata{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, writeRows)
 		from.Members = func() ([]string, error) { return strings.Fields(test.members), test.failure }
 		check(t, save(Output{Dir: dir, Keep: test.keep}, from))
 
@@ -51,12 +51,12 @@ func TestFilesOfRemovedNodeExpire(t *testing.T) {
 	}
 }
 
-func TestNewerBackupIsNotPrunedAfterNodeRollback(t *testing.T) {
+func TestRetentionKeepsBackupFromBeforeNodeRollback(t *testing.T) {
 	dir := t.TempDir()
 	further := filepath.Join(dir, "registry-xa-n1-20260103T000000Z-"+ownTimeline.ID+"-30.backup")
 	check(t, os.WriteFile(further, nil, 0o600))
 
-	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 17}, writeRows)
+	from := sourceWith(BackupMetadata{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 17}, writeRows)
 	var messages strings.Builder
 	check(t, save(Output{Env: envWith(fifthOfJanuary, &messages), Dir: dir, Keep: 1}, from))
 	if advice := "it has lost writes: stop it, and run dcann restore"; !strings.Contains(messages.String(), advice) {
@@ -91,7 +91,7 @@ func TestLoweredRetentionIsAppliedBeforeBackup(t *testing.T) {
 	}
 
 	failure := errors.New("the node has stopped")
-	from := sourceWith(Result{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, func(io.Writer) error { return failure })
+	from := sourceWith(BackupMetadata{Series: "registry-xa-n1", Timeline: ownTimeline, Index: 50}, func(io.Writer) error { return failure })
 	from.Members = func() ([]string, error) { return []string{"registry-xa-n1"}, nil }
 	if err := save(Output{Dir: dir, Keep: 1}, from); !errors.Is(err, failure) {
 		t.Fatalf("got %v: expected the source's failure", err)

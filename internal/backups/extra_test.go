@@ -19,7 +19,7 @@ func TestChangesAreSavedDuringSlowFullBackup(t *testing.T) {
 		began := time.Now()
 		timeline := lastbackup.NewTimeline("store")
 		from := NodeChangeSource{Series: "registry", Timeline: timeline.ID, Head: Range{Last: 1}}
-		from.Full = sourceWith(Result{Series: from.Series, Timeline: timeline, Index: 1}, func(w io.Writer) error {
+		from.Full = sourceWith(BackupMetadata{Series: from.Series, Timeline: timeline, Index: 1}, func(w io.Writer) error {
 			time.Sleep(330 * time.Second)
 			return writeRows(w)
 		})

@@ -93,9 +93,9 @@ func (in *Input) openObject(ctx context.Context, location string) (*Reader, erro
 var ErrNotEncrypted = errors.New("the file is not encrypted, although its name says so: check who has written it. " +
 	"If it is yours, remove .age from its name")
 
-// OpenFile is like Open, for a file from a Catalog. It returns ErrNotEncrypted if the file's name ends in .age but its content is
-// not encrypted.
-func (in *Input) OpenFile(ctx context.Context, f File) (*Reader, error) {
+// OpenCatalogFile is like Open, for a file from a Catalog. It returns ErrNotEncrypted if the file's name ends in .age but its
+// content is not encrypted.
+func (in *Input) OpenCatalogFile(ctx context.Context, f File) (*Reader, error) {
 	saved, err := f.open(ctx)
 	if err != nil {
 		return nil, unreadableError{err}
@@ -134,7 +134,7 @@ func (in *Input) warnOfPlainFile(f File) {
 }
 
 // sayWarnings prints a plan's warnings. It names each unencrypted file that the restore plans to use, and only counts the other
-// unencrypted files. If the restore falls back to one of the counted files, OpenFile warns about that file.
+// unencrypted files. If the restore falls back to one of the counted files, OpenCatalogFile warns about that file.
 func (in *Input) sayWarnings(p RestorePlan) {
 	for _, warning := range p.Warnings {
 		in.Say("WARNING: %s", warning)
@@ -178,7 +178,7 @@ func (in *Input) openBackup(ctx context.Context, saved io.ReadCloser, size int64
 
 // Read opens a file, passes its decrypted content to the given function, and closes the file.
 func (in *Input) Read(ctx context.Context, f File, readContent func(io.Reader) error) error {
-	r, err := in.OpenFile(ctx, f)
+	r, err := in.OpenCatalogFile(ctx, f)
 	if err != nil {
 		return err
 	}

@@ -147,7 +147,7 @@ func (p *RestorePlan) chooseBackups(all []Backup, target RestoreTarget) error {
 			p.Backups = append(p.Backups, b)
 		}
 	}
-	p.SortBackups()
+	p.SortBackupsByRaftIndex()
 
 	if len(p.Backups) > 0 {
 		p.warnOfRollback()
@@ -189,9 +189,9 @@ func (p *RestorePlan) warnOfRollback() {
 	}
 }
 
-// SortBackups sorts p.Backups by descending Raft index. Call it again after setting a backup's Index, as a restore does for a
-// stale backup once it has read the backup's header.
-func (p *RestorePlan) SortBackups() {
+// SortBackupsByRaftIndex sorts p.Backups by descending Raft index. Call it again after setting a backup's Index, as a restore
+// does for a stale backup once it has read the backup's header.
+func (p *RestorePlan) SortBackupsByRaftIndex() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }
 

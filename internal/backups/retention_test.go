@@ -35,7 +35,7 @@ func (m *machine) backUp(keep int, condition BackupHealth, meanwhile func() erro
 	record := lastbackup.Open(m.data)
 	header := http.Header{}
 	m.timeline.SetHeader(header)
-	from := sourceWith(Result{Series: "a", Timeline: lastbackup.TimelineFromHeader(header), Condition: condition}, func(w io.Writer) error {
+	from := sourceWith(BackupMetadata{Series: "a", Timeline: lastbackup.TimelineFromHeader(header), Condition: condition}, func(w io.Writer) error {
 		fmt.Fprint(w, "rows")
 		return meanwhile()
 	})
@@ -229,7 +229,7 @@ func TestPruningIsSkippedIfTimelineIsUnknown(t *testing.T) {
 	}
 }
 
-func TestMetricIgnoresBackupDatedInFuture(t *testing.T) {
+func TestLastBackupMetricIgnoresFutureDate(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline, offset: 400 * day}
 	m.mustBackUp(1)
 	if metric := lastbackup.Open(m.data).UnixSeconds(); metric != 0 {

@@ -144,7 +144,7 @@ func ParseBackupName(name string) Backup {
 
 // next returns the name and metadata for a new backup. If another backup is dated in the same second, the new one is dated in the
 // next free second.
-func (s series) next(now time.Time, result Result, encrypted bool) Backup {
+func (s series) next(now time.Time, result BackupMetadata, encrypted bool) Backup {
 	made := now.UTC().Truncate(time.Second)
 	for _, b := range s.files {
 		if b.Time.Equal(made) {

@@ -67,7 +67,7 @@ func TestCommitRetriesWithNewNameAfterCollision(t *testing.T) {
 	check(t, writeRows(file))
 
 	racing := &racingDraft{draft: file, dir: dir}
-	ours, _, err := j.commitUnderFreeName(t.Context(), racing, time.Now(), Result{Series: "a"}, 0)
+	ours, _, err := j.commitUnderFreeName(t.Context(), racing, time.Now(), BackupMetadata{Series: "a"}, 0)
 	check(t, err)
 
 	for path, want := range map[string]string{racing.taken: "theirs", ours.Path(): "rows"} {

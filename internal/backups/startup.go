@@ -96,9 +96,9 @@ type FileWithRaftIndex struct {
 	Last       uint64
 }
 
-// FilesForRollbackCheck returns the registry files among fileNames that could indicate a rollback. Such a file belongs to the
+// FindRollbackCandidates returns the registry files among fileNames that could indicate a rollback. Such a file belongs to the
 // timeline of the server's last run, but has an unexpected date (see uptime.IsExpectedBackupTime).
-func FilesForRollbackCheck(fileNames []string, uptime *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
+func FindRollbackCandidates(fileNames []string, uptime *lastbackup.UptimeHistory) (found []FileWithRaftIndex) {
 	own := uptime.LastPeriod().Timeline
 	add := func(f File, series, timeline string, made time.Time, index uint64) {
 		if own != "" && timeline == own && !uptime.IsExpectedBackupTime(made) {

@@ -25,17 +25,17 @@ import (
 // WriteFile replaces a file. Readers see the old content or the new. The caller must hold a lock on the directory, because
 // WriteFile uses the same temporary name for all files in a directory.
 func WriteFile(path string, content []byte, mode fs.FileMode) error {
-	return WriteVia(filepath.Join(filepath.Dir(path), ".new"), path, bytes.NewReader(content), mode)
+	return WriteViaTempFile(filepath.Join(filepath.Dir(path), ".new"), path, bytes.NewReader(content), mode)
 }
 
 // Replace is like WriteFile, but needs no lock. A crash may leave a file named .new-… beside path.
 func Replace(path string, content []byte, mode fs.FileMode) error {
-	return WriteVia(filepath.Join(filepath.Dir(path), ".new-"+rand.Text()), path, bytes.NewReader(content), mode)
+	return WriteViaTempFile(filepath.Join(filepath.Dir(path), ".new-"+rand.Text()), path, bytes.NewReader(content), mode)
 }
 
-// WriteVia atomically replaces the file at path, by writing the file tempPath and renaming it. tempPath must be on the same file
-// system, and must have no other writer. Only a crash leaves tempPath behind.
-func WriteVia(tempPath, path string, content io.Reader, mode fs.FileMode) error {
+// WriteViaTempFile atomically replaces the file at path, by writing the file tempPath and renaming it. tempPath must be on the
+// same file system, and must have no other writer. Only a crash leaves tempPath behind.
+func WriteViaTempFile(tempPath, path string, content io.Reader, mode fs.FileMode) error {
 	f, err := createAnew(tempPath, mode)
 	if err != nil {
 		return err

@@ -34,8 +34,8 @@ func TestFailedWriteKeepsOldFile(t *testing.T) {
 	}
 
 	half := io.MultiReader(strings.NewReader("ne"), iotest.ErrReader(io.ErrUnexpectedEOF))
-	if err := WriteVia(path+".tmp", path, half, 0o600); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("WriteVia with a failing reader: got %v, want ErrUnexpectedEOF", err)
+	if err := WriteViaTempFile(path+".tmp", path, half, 0o600); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("WriteViaTempFile with a failing reader: got %v, want ErrUnexpectedEOF", err)
 	}
 	wantOnly(t, path, "old")
 }

@@ -163,7 +163,7 @@ func TestExpiringOrInvalidCertificateCausesWarning(t *testing.T) {
 	}
 }
 
-func TestReloadRereadsCertificateImmediately(t *testing.T) {
+func TestTriggerCertificateReloadTakesEffectImmediately(t *testing.T) {
 	t.Parallel()
 	certFile := filepath.Join(t.TempDir(), "c.pem")
 	keyFile := filepath.Join(t.TempDir(), "k.pem")

@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// TrustFile reads a trust file without parsing it. It normalises all whitespace. That is safe because tokens in a trust file
+// ReadTrustFile reads a trust file without parsing it. It normalises all whitespace. That is safe because tokens in a trust file
 // never contain whitespace.
-func TrustFile(path string) ([]byte, error) {
+func ReadTrustFile(path string) ([]byte, error) {
 	text, err := ReadFile(path, proof.MaxTrust)
 	if err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func TestInvalidUTF8IsRejectedExceptInComments(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := TrustFile(path)
+		_, err := ReadTrustFile(path)
 		return err
 	}
 	if err := trust("  # M\xfcller\nquorum none\n"); err != nil {

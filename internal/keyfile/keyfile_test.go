@@ -93,7 +93,7 @@ func TestAllFormatsParseToSameKey(t *testing.T) {
 	}
 }
 
-func TestParseErrorIncludesCause(t *testing.T) {
+func TestParseErrorExplainsWhyKeyFileIsInvalid(t *testing.T) {
 	t.Parallel()
 	one, other := formats(newKeys()[0]), formats(newKeys()[0])
 	var mixed, public map[string]any

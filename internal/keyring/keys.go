@@ -51,10 +51,10 @@ type Signer struct {
 	InWallet bool // the file is in the wallet directory
 }
 
-// Key reads the private key that a flag names. The flag's value is the path of a key file. If there is no such file, the value is
-// the name of a key in the wallet directory. All errors are usage errors.
-func (ring *Keyring) Key(nameOrPath string) (Signer, error) {
-	file, inWallet := ring.KeyPath(nameOrPath)
+// LoadSigner reads the private key that a flag names. The flag's value is the path of a key file. If there is no such file, the
+// value is the name of a key in the wallet directory. All errors are usage errors.
+func (ring *Keyring) LoadSigner(nameOrPath string) (Signer, error) {
+	file, inWallet := ring.ResolveKeyPath(nameOrPath)
 	key, err := ring.ReadPrivateKey(file)
 	if err != nil && !exists(file) {
 		return Signer{}, errtag.Usagef("%w%s", err, ring.nearKey(nameOrPath))
@@ -64,8 +64,9 @@ func (ring *Keyring) Key(nameOrPath string) (Signer, error) {
 	return Signer{key, file, inWallet}, nil
 }
 
-// KeyPath resolves a key flag's value to a file path. inWallet reports whether the key was found by name in the wallet directory.
-func (ring *Keyring) KeyPath(nameOrPath string) (file string, inWallet bool) {
+// ResolveKeyPath resolves a key flag's value to a file path. inWallet reports whether the key was found by name in the wallet
+// directory.
+func (ring *Keyring) ResolveKeyPath(nameOrPath string) (file string, inWallet bool) {
 	if _, err := os.Stat(nameOrPath); !errors.Is(err, fs.ErrNotExist) {
 		return nameOrPath, false
 	}
@@ -79,14 +80,14 @@ func (ring *Keyring) KeyPath(nameOrPath string) (file string, inWallet bool) {
 	return file, true
 }
 
-// ResolvePublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that the Key method
+// ResolvePublicKey resolves a flag's value to a public key. The value is a Multikey, or any path or name that LoadSigner
 // accepts. The result "private" is nil unless the file holds the private key.
 func (ring *Keyring) ResolvePublicKey(keyOrFile string) (public jws.Multikey, private *Signer, err error) {
 	if key, err := jws.ParseMultikey(keyOrFile); err == nil {
 		return key.Multikey(), nil, nil
 	}
 
-	file, inWallet := ring.KeyPath(keyOrFile)
+	file, inWallet := ring.ResolveKeyPath(keyOrFile)
 	k, err := ring.ReadAndDecryptKey(file)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !exists(file):

@@ -127,7 +127,7 @@ func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reserv
 	case n > int64(maxBytes):
 		return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", maxBytes)
 	case err != nil:
-		return nil, BodyReadError(err)
+		return nil, ClassifyBodyReadError(err)
 	}
 
 	// While the body was arriving, Server.withBody reserved only a small amount of memory for the request. Reserve the full
@@ -140,8 +140,8 @@ func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reserv
 	return buf.Bytes(), nil
 }
 
-// BodyReadError converts an error from reading a request body into the error to send to the client.
-func BodyReadError(err error) error {
+// ClassifyBodyReadError converts an error from reading a request body into the error to send to the client.
+func ClassifyBodyReadError(err error) error {
 	if _, isHTTP := errors.AsType[*httpError](err); isHTTP || registry.KindOf(err) != registry.Internal {
 		return err
 	}

@@ -280,8 +280,8 @@ func TestSignedRecordStaysOnOneLine(t *testing.T) {
 	}
 }
 
-// ParseIdentifiers accepts only a JSON array of at most wire.MaxResolve strings. The expected values are the identifiers joined
-// with spaces.
+// ParseBatchIdentifiers accepts only a JSON array of at most wire.MaxResolve strings. The expected values are the identifiers
+// joined with spaces.
 func TestParseIdentifiersAcceptsOnlyArrayOfStrings(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
@@ -293,22 +293,22 @@ func TestParseIdentifiersAcceptsOnlyArrayOfStrings(t *testing.T) {
 		`["é"]`:                "é",
 		`[""]`:                 "",
 	} {
-		ids, err := ParseIdentifiers([]byte(text))
+		ids, err := ParseBatchIdentifiers([]byte(text))
 		if err != nil || strings.Join(ids, " ") != want {
 			t.Errorf("%s is %q %v, want %q", text, ids, err, want)
 		}
 	}
 
 	for _, text := range []string{``, `[`, `["a"`, `["a",]`, `[,]`, `["a" "b"]`, `["a"]]`, `["a"] x`, `{"a":1}`, `[1]`, `[null]`, `["a]`, `"a"`, "[\"\n\"]", "[\"\xff\"]"} {
-		if ids, err := ParseIdentifiers([]byte(text)); registry.KindOf(err) != registry.Invalid {
+		if ids, err := ParseBatchIdentifiers([]byte(text)); registry.KindOf(err) != registry.Invalid {
 			t.Errorf("%q is %q %v, want invalid", text, ids, err)
 		}
 	}
 
-	if _, err := ParseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve) + `"a"]`)); registry.KindOf(err) != registry.TooLarge {
+	if _, err := ParseBatchIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve) + `"a"]`)); registry.KindOf(err) != registry.TooLarge {
 		t.Errorf("one identifier too many: got %v, want TooLarge", err)
 	}
-	if ids, err := ParseIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve-1) + `"a"]`)); err != nil ||
+	if ids, err := ParseBatchIdentifiers([]byte("[" + strings.Repeat(`"a",`, wire.MaxResolve-1) + `"a"]`)); err != nil ||
 		len(ids) != wire.MaxResolve {
 		t.Errorf("largest batch: got %d identifiers, %v, want %d", len(ids), err, wire.MaxResolve)
 	}

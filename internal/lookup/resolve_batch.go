@@ -112,7 +112,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	ids, err := ParseIdentifiers(body)
+	ids, err := ParseBatchIdentifiers(body)
 	if err != nil {
 		return err
 	}
@@ -147,9 +147,9 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	})
 }
 
-// ParseIdentifiers parses a JSON array of at most wire.MaxResolve strings. It first tries a fast scan that does not handle
+// ParseBatchIdentifiers parses a JSON array of at most wire.MaxResolve strings. It first tries a fast scan that does not handle
 // escapes, since DIDs need none. If that scan fails, it uses the strict parser. The error's kind is Invalid or TooLarge.
-func ParseIdentifiers(body []byte) ([]string, error) {
+func ParseBatchIdentifiers(body []byte) ([]string, error) {
 	ids, ok := scanStrings(string(body))
 	if !ok {
 		ids = nil

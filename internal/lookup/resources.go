@@ -35,7 +35,7 @@ func NewResources(config Config, log *slog.Logger) *Resources {
 		Log:            log,
 		metrics:        newMetrics(config.Metrics),
 		Closed:         make(chan struct{}),
-		WorkerTokens:   make(chan struct{}, 8*UsableProcessors()),
+		WorkerTokens:   make(chan struct{}, 8*UsableCPUs()),
 		PageTokens:     NewHeavyWorkSemaphore(),
 		CompressTokens: NewHeavyWorkSemaphore(),
 	}
@@ -61,8 +61,8 @@ func (s *Resources) RegisterBudgetGauge(budgetName string, amountUsed func() flo
 }
 
 // NewHeavyWorkSemaphore returns a semaphore with one token for every two cores, which leaves the other cores to short requests.
-func NewHeavyWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableProcessors()/2)) }
+func NewHeavyWorkSemaphore() chan struct{} { return make(chan struct{}, max(1, UsableCPUs()/2)) }
 
-// UsableProcessors returns how many goroutines can run in parallel. That can be fewer than GOMAXPROCS, which may be set above the
+// UsableCPUs returns how many goroutines can run in parallel. That can be fewer than GOMAXPROCS, which may be set above the
 // number of cores so that disk waits overlap.
-func UsableProcessors() int { return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) }
+func UsableCPUs() int { return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) }

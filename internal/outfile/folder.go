@@ -34,7 +34,7 @@ func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists Overwrit
 		return FileNameError{err}
 	}
 
-	d := DraftFromFile(file, fileName)
+	d := NewPendingFileFrom(file, fileName)
 	_, unread := io.Copy(d, content)
 	var unsynced error
 	if ifExists == Replace {
@@ -42,7 +42,7 @@ func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists Overwrit
 		unsynced = file.Sync()
 	}
 
-	if _, err := d.finish(FixedResultCheck(unread, ifExists), unsynced); err != nil {
+	if _, err := d.finish(NewFixedResultCheck(unread, ifExists), unsynced); err != nil {
 		d.Discard()
 		return err
 	}

@@ -41,8 +41,9 @@ type CheckResult struct {
 // FileCheckFunc validates the finished draft at path. If it returns an error, Commit changes no file.
 type FileCheckFunc func(path string) (CheckResult, error)
 
-// FixedResultCheck returns a FileCheckFunc for content that was verified while it was written. verifyErr is the result of that verification.
-func FixedResultCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
+// NewFixedResultCheck returns a FileCheckFunc for content that was verified while it was written. verifyErr is the result of that
+// verification.
+func NewFixedResultCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
@@ -53,18 +54,18 @@ type PendingFile struct {
 	failed error // the first failed write
 }
 
-// NewDraft creates a draft beside target, with mode 0600. The caller must call Discard. A crash leaves a file named .new-….
-func NewDraft(target string) (*PendingFile, error) {
+// NewPendingFile creates a draft beside target, with mode 0600. The caller must call Discard. A crash leaves a file named .new-….
+func NewPendingFile(target string) (*PendingFile, error) {
 	file, err := os.OpenFile(beside(target), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	return DraftFromFile(file, target), nil
+	return NewPendingFileFrom(file, target), nil
 }
 
-// DraftFromFile wraps an open file as a PendingFile. The file must be in the target's directory. DraftFromFile is for callers
-// that lock or resume the temporary file themselves.
-func DraftFromFile(file *os.File, target string) *PendingFile {
+// NewPendingFileFrom wraps an open file as a PendingFile. The file must be in the target's directory. NewPendingFileFrom is for
+// callers that lock or resume the temporary file themselves.
+func NewPendingFileFrom(file *os.File, target string) *PendingFile {
 	return &PendingFile{file: file, target: target}
 }
 
@@ -119,13 +120,13 @@ func (d *PendingFile) finish(check FileCheckFunc, unsynced error) (CheckResult, 
 // Save writes content to path. The content reader must verify its own data, and return an error instead of io.EOF if the data
 // is incomplete.
 func Save(path string, content io.Reader, ifExists OverwritePolicy) error {
-	d, err := NewDraft(path)
+	d, err := NewPendingFile(path)
 	if err != nil {
 		return err
 	}
 	defer d.Discard()
 	_, err = io.Copy(d, content)
-	_, err = d.Commit(FixedResultCheck(err, ifExists))
+	_, err = d.Commit(NewFixedResultCheck(err, ifExists))
 	return err
 }
 

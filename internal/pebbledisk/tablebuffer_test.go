@@ -55,7 +55,7 @@ func TestTableBufferIsFlushedOnSyncAndClose(t *testing.T) {
 }
 
 // Once the store has begun to close, writes to a table fail with errClosing.
-func TestWriteFailsWhileStoreIsClosing(t *testing.T) {
+func TestTableWriteFailsWhileStoreIsClosing(t *testing.T) {
 	t.Parallel()
 	closing := make(chan struct{})
 	table, err := tableBufferFS{FS: vfs.NewMem(), closing: closing}.Create("1.sst", vfs.WriteCategoryUnspecified)

@@ -182,7 +182,7 @@ func (w *fileSender) ReadFrom(r io.Reader) (int64, error) {
 	return 0, nil
 }
 
-func TestLoggingAddsNoOverheadToDownloads(t *testing.T) {
+func TestHandlerKeepsSendfileAndAllocatesOnce(t *testing.T) {
 	file := &io.LimitedReader{R: strings.NewReader("")}
 	h := Handler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		SetRoute(w, "data")

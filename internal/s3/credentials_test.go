@@ -213,7 +213,7 @@ func TestRequestCanBeCancelledWhileAgentHangs(t *testing.T) {
 	})
 }
 
-func TestConnectFailsFastIfCloudRoleIsMissing(t *testing.T) {
+func TestNewClientFailsFastIfCloudRoleIsMissing(t *testing.T) {
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		c := newCloud(t, http.StatusNotFound)
 

@@ -57,17 +57,17 @@ func (n *notifier) Send(state string) {
 // startTime/3.
 const startTime = 30 * time.Second
 
-// Starting keeps extending the service manager's startup timeout until Ready is called or ctx is done. Opening the data or
-// waiting for other nodes can take longer than that timeout.
-func (n *notifier) Starting(ctx context.Context) {
+// ExtendStartupTimeout keeps extending the service manager's startup timeout until SendReady is called or ctx is done. Opening
+// the data or waiting for other nodes can take longer than that timeout.
+func (n *notifier) ExtendStartupTimeout(ctx context.Context) {
 	for n != nil && !n.ready.Load() && ctx.Err() == nil {
 		n.Send(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", startTime.Microseconds()))
 		timeutil.Sleep(ctx, startTime/3)
 	}
 }
 
-// Ready reports, once, that the server has started.
-func (n *notifier) Ready(url string) {
+// SendReady reports, once, that the server has started.
+func (n *notifier) SendReady(url string) {
 	if n != nil && !n.ready.Swap(true) {
 		n.Send("READY=1\nSTATUS=answering at " + url)
 	}

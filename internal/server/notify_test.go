@@ -57,7 +57,7 @@ func TestSlowStartExtendsServiceManagerTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeServiceManager{messages: map[string]int{}}
-		go (&notifier{conn: m}).Starting(t.Context())
+		go (&notifier{conn: m}).ExtendStartupTimeout(t.Context())
 		time.Sleep(time.Hour)
 		synctest.Wait()
 

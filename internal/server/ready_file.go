@@ -35,7 +35,7 @@ func (a Addresses) Write(path string) error {
 	}
 
 	// The file is world-readable, because other users may poll it.
-	err = durable.WriteVia(unfinished(path), path, bytes.NewReader(append(text, '\n')), 0o644)
+	err = durable.WriteViaTempFile(unfinished(path), path, bytes.NewReader(append(text, '\n')), 0o644)
 	if err != nil {
 		return fmt.Errorf("--ready-file: %w", err)
 	}

@@ -89,7 +89,7 @@ func Run(ctx context.Context, p *Process, openServer func(context.Context) (Serv
 	defer stop(nil)
 	limit := p.Delay + p.Grace + stopGrace
 	work.Go(func() { p.exitIfHung(ctx, ctx.Done(), limit, ended) })
-	work.Go(func() { manager.Starting(ctx) })
+	work.Go(func() { manager.ExtendStartupTimeout(ctx) })
 
 	manager.Send("STATUS=opening the data")
 	s, err := openServer(ctx)
@@ -128,7 +128,7 @@ func Run(ctx context.Context, p *Process, openServer func(context.Context) (Serv
 // SIGHUP.
 func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, hangups <-chan os.Signal) error {
 	if p.NotifyReadyEarly {
-		manager.Ready(s.Addresses().HTTP)
+		manager.SendReady(s.Addresses().HTTP)
 	} else {
 		manager.Send("STATUS=waiting until the " + p.Name + " can serve")
 	}
@@ -149,7 +149,7 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 				return err
 			}
 			p.OnReady(addresses)
-			manager.Ready(addresses.HTTP)
+			manager.SendReady(addresses.HTTP)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestIdleTimeoutExcludesTimeSpentByCaller(t *testing.T) {
 			}
 
 			completed := err == nil && string(text) == "shoes"
-			if completed != passes || !passes && !IsStallError(err) {
+			if completed != passes || !passes && !IsUnresponsiveError(err) {
 				t.Errorf("server pauses for %v: got %q, %v; want a complete transfer: %t", serverPause, text, err, passes)
 			}
 		})

@@ -53,7 +53,7 @@ func TestSlowCallFailsOnlyIfServerFreezes(t *testing.T) {
 
 			earliest := freezeAfter + limit/2
 			latest := freezeAfter + limit
-			if !IsStallError(err) || took < earliest || took > latest {
+			if !IsUnresponsiveError(err) || took < earliest || took > latest {
 				t.Errorf("frozen after %s: got %v after %s, want a silence error after %s to %s", freezeAfter, err, took, earliest, latest)
 			}
 		})

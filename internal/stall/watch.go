@@ -15,8 +15,8 @@ type UnresponsiveError time.Duration
 
 func (e UnresponsiveError) Error() string { return "silent for " + time.Duration(e).String() }
 
-// IsStallError reports whether err wraps a stall.UnresponsiveError.
-func IsStallError(err error) bool {
+// IsUnresponsiveError reports whether err wraps a stall.UnresponsiveError.
+func IsUnresponsiveError(err error) bool {
 	_, ok := errors.AsType[UnresponsiveError](err)
 	return ok
 }
@@ -82,7 +82,7 @@ func (w *PingWatcher) TranslateError(err error) error { return explain(err, w.ca
 // explain returns the context's cancellation cause instead of err if the call failed because of a stall. Otherwise it returns
 // err.
 func explain(err, cause error) error {
-	if err != nil && err != io.EOF && IsStallError(cause) {
+	if err != nil && err != io.EOF && IsUnresponsiveError(cause) {
 		return cause
 	}
 	return err

@@ -201,14 +201,14 @@ func (o *Output) Save(finishedRows []Row, callerCounters map[string]int, now tim
 		return err
 	}
 	defer fileowner.ChownToDirOwner(o.path + ".resume")
-	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
+	return durable.WriteViaTempFile(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
 // Close ends the run. If allRowsDone is true, the results replace the file at the output's path.
 func (o *Output) Close(allRowsDone bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if allRowsDone {
-		_, err := outfile.DraftFromFile(o.file, o.path).Commit(outfile.FixedResultCheck(nil, outfile.Replace))
+		_, err := outfile.NewPendingFileFrom(o.file, o.path).Commit(outfile.NewFixedResultCheck(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()
 		}

@@ -170,7 +170,7 @@ func TestEncodingIsDetectedFromSample(t *testing.T) {
 	}
 }
 
-func TestCellValueReplacesInvalidUTF8(t *testing.T) {
+func TestUnquoteCellReplacesInvalidUTF8(t *testing.T) {
 	if got, want := UnquoteCell(` "'caf`+"\xe9\""), "caf\uFFFD"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -178,7 +178,7 @@ func TestCellValueReplacesInvalidUTF8(t *testing.T) {
 
 // The strand column is chosen by the flag, or else by its digests, or else by its header. The "want" field is the column's
 // 0-based index, or -1 for none.
-func TestFindLocatesStrandColumn(t *testing.T) {
+func TestFindColumnLocatesStrandColumn(t *testing.T) {
 	tests := []struct {
 		text, columnFlag string
 		want             int

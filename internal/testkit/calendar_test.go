@@ -6,7 +6,7 @@ import (
 )
 
 // SleepIfMonthEndsWithin(time.Hour) sleeps until the next month if at most an hour of this one is left. Time is virtual here.
-func TestHelperSleepsOnlyNearEndOfMonth(t *testing.T) {
+func TestSleepIfMonthEndsWithinSleepsOnlyNearMonthEnd(t *testing.T) {
 	RunInVirtualTime(t, func(t *testing.T) {
 		newYear := time.Date(2051, time.January, 1, 0, 0, 0, 0, time.UTC)
 		for _, c := range []struct{ from, want time.Time }{

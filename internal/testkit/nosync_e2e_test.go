@@ -8,7 +8,7 @@ import (
 )
 
 // Without the tag e2e, the test kit makes fsync do nothing, for speed. With the tag, the call must reach the kernel.
-func TestSecondTierUsesRealFsync(t *testing.T) {
+func TestFsyncIsNotSkippedWithE2ETag(t *testing.T) {
 	if syscall.Fsync(-1) == nil {
 		t.Error("Fsync(-1) succeeded, want the kernel's error for a bad descriptor")
 	}

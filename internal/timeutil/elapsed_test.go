@@ -18,7 +18,7 @@ func TestElapsedTimeIncludesOnlyForwardClockJumps(t *testing.T) {
 	}
 }
 
-func TestExpiryIsReachedDuringSuspend(t *testing.T) {
+func TestIsDueCountsTimeSpentSuspended(t *testing.T) {
 	expiry := time.Now().Add(time.Hour)
 	if timeutil.IsDue(expiry) {
 		t.Error("an expiry in an hour is reached already")

@@ -21,13 +21,13 @@ import (
 // TemporarySuffix is the name suffix of files that a crash may leave half written. RemoveTemporaryFiles removes them.
 const TemporarySuffix = ".tmp"
 
-// Replace atomically and durably replaces the file at path: after a crash it has either the old content or the new. Only
+// ReplaceFile atomically and durably replaces the file at path: after a crash it has either the old content or the new. Only
 // one goroutine at a time may replace the same file.
-func Replace(path string, content []byte, mode fs.FileMode) error {
-	return durable.WriteVia(path+TemporarySuffix, path, bytes.NewReader(content), mode)
+func ReplaceFile(path string, content []byte, mode fs.FileMode) error {
+	return durable.WriteViaTempFile(path+TemporarySuffix, path, bytes.NewReader(content), mode)
 }
 
-// ReplaceFileOnFS is like Replace, on the given file system, such as a test's in-memory one.
+// ReplaceFileOnFS is like ReplaceFile, on the given file system, such as a test's in-memory one.
 func ReplaceFileOnFS(fsys vfs.FS, path string, content []byte) error {
 	tmp := path + TemporarySuffix
 	f, err := fsys.Create(tmp, vfs.WriteCategoryUnspecified)

@@ -51,7 +51,8 @@ func TestFileCanBeCreatedInWriteOnlyDirectory(t *testing.T) {
 	}
 }
 
-// durable.Create never overwrites a file, but Replace does. RemoveTemporaryFiles deletes what an interrupted write left behind.
+// durable.Create never overwrites a file, but ReplaceFile does. RemoveTemporaryFiles deletes what an interrupted write left
+// behind.
 func TestFileIsOverwrittenOnlyByReplace(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")
@@ -61,7 +62,7 @@ func TestFileIsOverwrittenOnlyByReplace(t *testing.T) {
 	if err := durable.Create(path, []byte("other"), 0o600); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("Create over an existing file: got %v, want ErrExist", err)
 	}
-	if err := Replace(path, []byte("new"), 0o600); err != nil {
+	if err := ReplaceFile(path, []byte("new"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(path+TemporarySuffix, nil, 0o600); err != nil { // simulates a crash's leftover

@@ -205,7 +205,7 @@ func (p *Application) DescribeApproval(newEpoch uint64) []string {
 	if p.handedIn {
 		lines = append(lines, describeHandedIn(p.Head))
 	}
-	if past := p.Past(); past != "" {
+	if past := p.ExplainNoChanges(); past != "" {
 		lines = append(lines, past)
 	}
 	if p.Accreditation.Epoch > 0 && newEpoch > p.Accreditation.Epoch {
@@ -218,10 +218,10 @@ func epochRises(to uint64) string {
 	return fmt.Sprintf("the epoch rises to %d: the permissions that people gave to it end", to)
 }
 
-// Past explains why Details shows no changes. There are three possible reasons: the last accreditation is unknown, the
-// organisation was never accredited, or nothing has changed since the last accreditation. Past returns "" if Details does show a
-// change.
-func (p *Application) Past() string {
+// ExplainNoChanges explains why Details shows no changes. There are three possible reasons: the last accreditation is unknown,
+// the organisation was never accredited, or nothing has changed since the last accreditation. It returns "" if Details does show
+// a change.
+func (p *Application) ExplainNoChanges() string {
 	switch {
 	case p.unknown != nil:
 		return fmt.Sprintf("WARNING: what has changed since its last accreditation is not known: %v", p.unknown)
@@ -233,10 +233,10 @@ func (p *Application) Past() string {
 	return ""
 }
 
-// MayBeSold reports whether the organisation's name, LEI or jurisdiction has changed since its last accreditation. It also
+// MayHaveNewOwner reports whether the organisation's name, LEI or jurisdiction has changed since its last accreditation. It also
 // returns true if such a change cannot be ruled out. The application must then not be approved until the operator has stated
 // whether the owner is the same.
-func (p *Application) MayBeSold() bool {
+func (p *Application) MayHaveNewOwner() bool {
 	switch {
 	case p.accredited != nil:
 		return !sameLegalIdentity(p.accredited, p.Head.Record)
@@ -248,7 +248,7 @@ func (p *Application) MayBeSold() bool {
 	return hasOtherIdentity(p.records, p.Head.Record)
 }
 
-// DescribeIdentityChange explains why MayBeSold is true.
+// DescribeIdentityChange explains why MayHaveNewOwner is true.
 func (p *Application) DescribeIdentityChange() string {
 	if p.accredited == nil {
 		return "the organisation's name, LEI or jurisdiction may have changed since its last accreditation"

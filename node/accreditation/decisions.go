@@ -75,12 +75,12 @@ func (d Decision) statement(head *registry.Operation, iat int64) registry.Status
 }
 
 // NewDecision returns a Decision with verdict v on the application. An epoch of 0 keeps the organisation's current epoch. Before
-// an approval, if MayBeSold is true, the caller must ask the operator whether the owner is still the same.
+// an approval, if MayHaveNewOwner is true, the caller must ask the operator whether the owner is still the same.
 func (p *Application) NewDecision(v Verdict, newEpoch uint64, warnings []string) Decision {
 	if newEpoch == 0 {
 		newEpoch = max(1, p.Accreditation.Epoch)
 	}
-	if v == Approved && p.MayBeSold() && newEpoch == p.Accreditation.Epoch {
+	if v == Approved && p.MayHaveNewOwner() && newEpoch == p.Accreditation.Epoch {
 		warnings = append(warnings, "its owner was declared to be the same, so it keeps the permissions that people gave to it")
 	}
 	return Decision{Verdict: v, Operation: string(p.Head.Bytes()), Accreditation: p.Accreditation, Epoch: newEpoch, Warnings: warnings,
@@ -90,7 +90,7 @@ func (p *Application) NewDecision(v Verdict, newEpoch uint64, warnings []string)
 // The method changes describes what has changed since the last accreditation. The text is for an offline signer, who cannot query
 // the registry.
 func (p *Application) changes() (all []string) {
-	if past := p.Past(); past != "" && p.Accreditation.Epoch > 0 {
+	if past := p.ExplainNoChanges(); past != "" && p.Accreditation.Epoch > 0 {
 		return []string{past}
 	}
 

@@ -117,7 +117,7 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	at := agreedTime(update)
 	// The registry rejects an update that retires a key if it arrives early. Add a margin, because registryTime has only whole
 	// seconds.
-	if walletdir.OperationRetiresKey(update.Content) {
+	if walletdir.RetiresKeyAtIssueTime(update.Content) {
 		at = at.Add(2 * time.Second)
 	}
 	if !registryTime(c).Before(at) {

@@ -33,7 +33,7 @@ func (c *country) approveUpdate(update *registry.Operation) *accreditation.Decis
 	return c.sign(c.fileOf(asked.NewDecision(accreditation.Approved, 0, nil)).Bytes())
 }
 
-func TestPresignedUpdateIsSubmittedAtAgreedTime(t *testing.T) {
+func TestHandedInUpdateIsSubmittedAtAgreedTime(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
@@ -54,7 +54,7 @@ func TestPresignedUpdateIsSubmittedAtAgreedTime(t *testing.T) {
 	})
 }
 
-func TestInvalidOrOutdatedPresignedUpdateIsRejected(t *testing.T) {
+func TestInvalidOrOutdatedHandedInUpdateIsRejected(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		fetch := func(update *registry.Operation) error {

@@ -109,7 +109,7 @@ func (cutOffCluster) CheckStalenessWithinLimit() error {
 	return registry.Errorf(registry.Unavailable, "no leader")
 }
 
-func TestFilteredJWKSIsNeverStale(t *testing.T) {
+func TestJWKSWithAccreditedFilterIsNeverServedStale(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

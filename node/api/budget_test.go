@@ -209,7 +209,7 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 
 		// The table states some limits in words, such as "half the cores". Check these on a real server.
 		f := newFixture(t, fixtureOptions{})
-		processors := lookup.UsableProcessors()
+		processors := lookup.UsableCPUs()
 		for tokens, maximum := range map[chan struct{}]int{
 			f.PageTokens:                 processors / 2,
 			f.Server.events.renderTokens: processors / 2,

@@ -104,7 +104,7 @@ func (s proofHandlers) awaitRecords(ctx context.Context, ids []registry.ID) erro
 
 // parseBundleIDs parses the identifiers in a request body. The error's kind is Invalid or TooLarge.
 func parseBundleIDs(body []byte) ([]registry.ID, error) {
-	texts, err := lookup.ParseIdentifiers(body)
+	texts, err := lookup.ParseBatchIdentifiers(body)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 // A rendered page of events is served from the cache only for the same query, and only while rendering it again would produce the
 // same page.
-func TestEventPageIsCachedOnlyWhileCurrent(t *testing.T) {
+func TestEventPageCacheNeverServesOutdatedPage(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
 	version := renderVersion{erasure: 5, timelineNumber: 1}

@@ -59,7 +59,7 @@ func TestHomePageWarnsOfUnreachableVoters(t *testing.T) {
 	})
 }
 
-func TestExampleOnHomePageReturns404(t *testing.T) {
+func TestHomePageExampleIDIsWellFormedButUnknown(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -168,7 +168,7 @@ func TestCreationLimitAppliesOnlyToSuccessfulCreations(t *testing.T) {
 
 // A client that has reached its creation limit sends creations whose signing time (iat) is just outside the allowed range. The
 // node must respond with Quota, not Invalid, because the leader's clock may differ slightly and the leader might accept that iat.
-func TestQuotaIsEnforcedDespiteClockSkew(t *testing.T) {
+func TestCreationLimitIsEnforcedDespiteClockSkew(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var leader *countingCluster

@@ -13,7 +13,7 @@ import (
 
 // Config.ExpectWrite announces a write to the cluster. The announcement must end once the write is parsed, even if parsing fails.
 // An announcement that never ended would delay all later Raft batches.
-func TestWriteIsAnnouncedOnlyUntilParsed(t *testing.T) {
+func TestPendingWriteAnnouncementEndsAfterParsing(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var announced atomic.Int32

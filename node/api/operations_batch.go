@@ -296,7 +296,7 @@ func (l *lineReader) next() ([]byte, error) {
 		case errors.Is(err, bufio.ErrBufferFull), len(bytes.TrimRight(line, "\r\n")) > wire.MaxBatchLine:
 			return nil, registry.Errorf(registry.TooLarge, "line %d has more than %d bytes", l.number, wire.MaxBatchLine)
 		case err != nil && err != io.EOF:
-			return nil, lookup.BodyReadError(err)
+			return nil, lookup.ClassifyBodyReadError(err)
 		}
 
 		line = bytes.TrimRight(line, "\r\n")

@@ -223,7 +223,7 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 	// subject's hash does not identify those entries, and the length of the wait would reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextLogPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
-		return s.state.Log().SubjectBundle(ctx, merkle.Key(key))
+		return s.state.Log().BuildSubjectBundle(ctx, merkle.Key(key))
 	})
 }
 

@@ -110,9 +110,9 @@ func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	})
 }
 
-// TestBatchLookupConcurrencyIsBounded checks that a long batch has at most maxLinesPerBatch lines in flight, so that other
+// TestOperationBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that other
 // batches can still get lineTokens.
-func TestBatchLookupConcurrencyIsBounded(t *testing.T) {
+func TestOperationBatchLimitsLinesInFlight(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()
 	op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{

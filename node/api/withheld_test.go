@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestSearchWithholdsOnlySuspendedOrRevokedOrganisations(t *testing.T) {
+func TestWithholdSettingAppliesOnlyIfSuspendedOrRevoked(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})

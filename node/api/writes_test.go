@@ -517,7 +517,7 @@ func TestUnknownPathGets404AndWrongMethod405(t *testing.T) {
 	})
 }
 
-func TestHandWrittenSubmitResponseEqualsEncodedJSON(t *testing.T) {
+func TestAppendSubmittedMatchesJSONEncoder(t *testing.T) {
 	t.Parallel()
 	op := registry.OpIDOf([32]byte{1})
 	id := registry.NewID(country, op)

@@ -230,7 +230,7 @@ func TestPackageCommentExampleMatchesRealArchive(t *testing.T) {
 }
 
 // NewSourceDir refuses a directory or a header that the archive format cannot hold.
-func TestNewRejectsInvalidDirectoryOrHeader(t *testing.T) {
+func TestNewSourceDirRejectsInvalidDirectoryOrHeader(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		files  map[string]string

@@ -53,7 +53,7 @@ func TestChangeFileIsReadBackUnchanged(t *testing.T) {
 	}
 }
 
-func TestReadChangesRejectsDamagedFile(t *testing.T) {
+func TestReadChangeFileRejectsDamagedFile(t *testing.T) {
 	whole := encodeChanges(t, sampleEntries...)
 	bad := [][]byte{
 		append(slices.Clone(whole), 0),                                         // a trailing byte

@@ -300,7 +300,7 @@ func (w *Monitor) Save() error {
 
 	text, err := json.Marshal(state)
 	if err == nil {
-		err = vfsutil.Replace(w.path, text, 0o600)
+		err = vfsutil.ReplaceFile(w.path, text, 0o600)
 	}
 	if err != nil {
 		w.mu.Lock()

@@ -79,13 +79,13 @@ func IsBehindItsBackups(dir, timeline string) bool {
 	return later.Timeline == timeline && len(later.Found) > 0
 }
 
-// CheckNoNewerBackups returns an error if a stopped node's backups appear to be newer than its data. Such a node would be put on
-// hold at its next start. The result is only a prediction, because the function opens neither the Raft log nor the state. dir is
-// Config.Dir, and backupNames are the backup files that the node has no record of.
-func CheckNoNewerBackups(dir, nodeName string, backupNames []string, uptime *lastbackup.UptimeHistory) error {
+// CheckStoppedNodeNotBehindBackups returns an error if a stopped node's backups appear to be newer than its data. Such a node
+// would be put on hold at its next start. The result is only a prediction, because the function opens neither the Raft log nor
+// the state. dir is Config.Dir, and backupNames are the backup files that the node has no record of.
+func CheckStoppedNodeNotBehindBackups(dir, nodeName string, backupNames []string, uptime *lastbackup.UptimeHistory) error {
 	last := uptime.LastPeriod()
 	isLater := func(f backups.FileWithRaftIndex) bool { return f.Node == nodeName && f.Last > last.Position }
-	if IsBehindItsBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FilesForRollbackCheck(backupNames, uptime), isLater) {
+	if IsBehindItsBackups(dir, last.Timeline) || slices.ContainsFunc(backups.FindRollbackCandidates(backupNames, uptime), isLater) {
 		return errWillBeBehind
 	}
 	return nil
@@ -171,7 +171,7 @@ func (c *Cluster) compareAtStart() {
 	}
 
 	c.cfg.Runs.ExtendCurrentPeriod(timeline.ID, b.logEnd)
-	files := backups.FilesForRollbackCheck(c.listBackups(), c.cfg.Runs)
+	files := backups.FindRollbackCandidates(c.listBackups(), c.cfg.Runs)
 	if b.wasSole {
 		c.compare(timeline, files, errSoleVoterBehind)
 		return
@@ -196,7 +196,7 @@ func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	}
 	c.cfg.Runs.ExtendCurrentPeriod(timeline.ID, c.raft.LastIndex())
 	if startup.IsSoleVoter(c.raft.Members(), c.cfg.Name) {
-		c.compare(timeline, backups.FilesForRollbackCheck(backupNames, c.cfg.Runs), errSoleVoterBehind)
+		c.compare(timeline, backups.FindRollbackCandidates(backupNames, c.cfg.Runs), errSoleVoterBehind)
 	}
 }
 
@@ -240,7 +240,7 @@ func (c *Cluster) listBackups() []string {
 	if policy := c.data.State.Policy(); policy != nil && !c.backupCheck.wasSole {
 		series = backups.RegistrySeriesName(policy.Country, c.cfg.Name)
 	}
-	since := c.data.State.LastEntryTime().Time()
+	since := c.data.State.LastLogEntryTime().Time()
 	if now := time.Now(); since.After(now) {
 		since = now
 	}
@@ -259,7 +259,7 @@ func (c *Cluster) saveLaterBackups(later laterBackups) error {
 	if err != nil {
 		return err
 	}
-	return vfsutil.Replace(filepath.Join(c.cfg.Dir, laterBackupsFile), text, 0o600)
+	return vfsutil.ReplaceFile(filepath.Join(c.cfg.Dir, laterBackupsFile), text, 0o600)
 }
 
 // CheckNotBehindBackups returns an error while this node is on hold because its backups are newer than its data.

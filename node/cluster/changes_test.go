@@ -95,7 +95,7 @@ func TestRestoreCanUseChangeFilesFromDifferentNodes(t *testing.T) {
 }
 
 // WriteChangeFile writes nothing unless the Raft log continues from the given index and term. Term 0 means unknown.
-func TestChangeFileCannotStartAtUnknownPosition(t *testing.T) {
+func TestChangeFileMustStartAtEntryInRaftLog(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		n := f.leader()

@@ -38,7 +38,7 @@ func (f *fleet) checkUntilAllAnswer(full bool) (report wire.CheckReport) {
 	return report
 }
 
-func TestComparisonOfStatesFindsDivergedNode(t *testing.T) {
+func TestCompareStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
@@ -92,7 +92,7 @@ func (s *server) applyForeignEntry(leader *node) {
 }
 
 // Right after a leadership transfer, there may be no leader. CompareStates must then wait for the next one, instead of failing.
-func TestComparisonOfStatesWaitsForNextLeader(t *testing.T) {
+func TestCompareStatesWaitsForNextLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Minute

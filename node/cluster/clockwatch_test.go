@@ -50,7 +50,7 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 		t.Fatal(err)
 	}
 
-	last, index := n.st.LastEntryTime(), n.raft.LastIndex()
+	last, index := n.st.LastLogEntryTime(), n.raft.LastIndex()
 	for range 3 {
 		_, op := newPassportAhead(ahead)
 		if _, err := n.Submit(t.Context(), op); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
@@ -59,9 +59,9 @@ func (n *node) mustRefuseWritesForClock(t *testing.T, ahead time.Duration) {
 		n.leadership.establish()
 	}
 
-	if n.st.LastEntryTime() != last || n.raft.LastIndex() != index {
+	if n.st.LastLogEntryTime() != last || n.raft.LastIndex() != index {
 		t.Errorf("with a suspect clock, registry time went from %d to %d and the log from %d to %d, want no change",
-			last, n.st.LastEntryTime(), index, n.raft.LastIndex())
+			last, n.st.LastLogEntryTime(), index, n.raft.LastIndex())
 	}
 	if err := n.CheckReady(); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 		t.Errorf("ready: got %v, want what to do about the clock", err)
@@ -268,7 +268,7 @@ func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 		}
 
 		// All clocks jump by a day. No node may write, although the clocks agree with each other.
-		before := leader.st.LastEntryTime()
+		before := leader.st.LastLogEntryTime()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))
 		}
@@ -282,7 +282,7 @@ func TestClusterRejectsWritesAfterAllClocksJump(t *testing.T) {
 				err := s.node().CheckReady()
 				return err != nil && strings.Contains(err.Error(), "confirm-clock")
 			})
-			if s.node().st.LastEntryTime() > before.Add(day/2) {
+			if s.node().st.LastLogEntryTime() > before.Add(day/2) {
 				t.Errorf("%s has a registry time made by a wrong clock", s.name)
 			}
 		}
@@ -315,7 +315,7 @@ func TestLeaderIsNotReadyAfterClockStep(t *testing.T) {
 		clocks["n1"].ahead.Store(int64(time.Minute))
 		_, op = newPassport()
 		f.write("n2", op)
-		if f.leader("n1").st.LastEntryTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
+		if f.leader("n1").st.LastLogEntryTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
 			t.Error("registry time followed a clock that was set")
 		}
 		testkit.Eventually(t, "n1 is not ready, and the leader tells why", func() bool {
@@ -432,7 +432,7 @@ func TestRegistryTimeFollowsClockUnderHeavyLoad(t *testing.T) {
 			_, op := newPassport()
 			n.mustSubmit(t, op)
 		}
-		if ahead := time.Until(n.st.LastEntryTime().Time()); ahead > 20*time.Millisecond {
+		if ahead := time.Until(n.st.LastLogEntryTime().Time()); ahead > 20*time.Millisecond {
 			t.Errorf("registry time is %s ahead of the clock, want at most 20ms", ahead)
 		}
 	})

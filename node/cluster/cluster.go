@@ -153,9 +153,9 @@ func (c *Cluster) AddMember(ctx context.Context, member peerrpc.Peer, asReplica 
 	return c.changer.AddNode(ctx, member, asReplica)
 }
 
-// Remove takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when less than a majority
-// of the remaining voters is alive. A leader that is to be removed transfers leadership first.
-func (c *Cluster) Remove(ctx context.Context, nodeName string) error {
+// RemoveMember takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when less than a
+// majority of the remaining voters is alive. A leader that is to be removed transfers leadership first.
+func (c *Cluster) RemoveMember(ctx context.Context, nodeName string) error {
 	return c.changer.Remove(ctx, nodeName)
 }
 

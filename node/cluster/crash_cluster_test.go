@@ -234,7 +234,7 @@ func (sim *simulation) joinAll() error {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		err := l.changer.SendToLeaderOnce(ctx, membership.Request{
+		err := l.changer.SendToLeaderOnce(ctx, membership.ChangeRequest{
 			Change:  membership.ChangeJoin,
 			Name:    srv.name,
 			Address: addressOf(srv.name),

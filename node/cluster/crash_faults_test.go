@@ -343,7 +343,7 @@ func (sim *simulation) removeMember() {
 	ran := n.use(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		err = n.Remove(ctx, srv.name)
+		err = n.RemoveMember(ctx, srv.name)
 	})
 	if !ran || err != nil {
 		sim.log.note("%s is not removed: %v", srv.name, err)

@@ -59,7 +59,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 			return c.changer.ReadmitAsNonvoter(ctx, from, r.ProcessID)
 		})
 	case peerrpc.MethodMembership:
-		return peerrpc.ServeEncodedRequest(ctx, request, func(ctx context.Context, r membership.Request) (peerrpc.EmptyMessage, error) {
+		return peerrpc.ServeEncodedRequest(ctx, request, func(ctx context.Context, r membership.ChangeRequest) (peerrpc.EmptyMessage, error) {
 			return peerrpc.EmptyMessage{}, c.changer.HandleChangeRequest(ctx, from, r)
 		})
 

@@ -321,7 +321,7 @@ func (n *node) mustRemove(t testing.TB, name string) {
 	tries := 0
 	testkit.Eventually(t, name+" is no member", func() bool {
 		tries++
-		err := n.Remove(timeoutContext(t), name)
+		err := n.RemoveMember(timeoutContext(t), name)
 		if tries > 1 && registry.KindOf(err) == registry.NotFound {
 			return true // an earlier attempt removed the member
 		}

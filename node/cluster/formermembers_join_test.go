@@ -167,7 +167,7 @@ func TestNewNodeRejectsLeadersFromBeforeRecovery(t *testing.T) {
 
 			filter := n.newFormerMembers(tt.recovery)
 			rpc := raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}
-			if refused := filter.RejectIfForbidden(rpc); refused != tt.refused {
+			if refused := filter.RejectIfFromFormerMember(rpc); refused != tt.refused {
 				t.Errorf("%s: refused = %t, want %t", tt.name, refused, tt.refused)
 			}
 		}

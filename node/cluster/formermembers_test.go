@@ -270,7 +270,7 @@ func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 			}
 
 			answer := make(chan raft.RPCResponse, 1)
-			refused := filter.RejectIfForbidden(raft.RPC{Command: q, RespChan: answer})
+			refused := filter.RejectIfFromFormerMember(raft.RPC{Command: q, RespChan: answer})
 			if refused == tt.sameHistory || refused != (len(answer) == 1) {
 				t.Errorf("%s: refused = %t with %d responses, want %t, and one response for a refusal", tt.name, refused, len(answer), !tt.sameHistory)
 			}
@@ -298,7 +298,7 @@ func TestFormerMemberWithDivergentLogIsRejected(t *testing.T) {
 
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
-				refused := filter.RejectIfForbidden(raft.RPC{Command: q, Reader: stream, RespChan: answer})
+				refused := filter.RejectIfFromFormerMember(raft.RPC{Command: q, Reader: stream, RespChan: answer})
 				if refused != (name == "n2") {
 					t.Errorf("%T from %s: refused = %t, want only n2 refused", q, name, refused)
 					continue
@@ -351,7 +351,7 @@ func TestFormerMemberCannotRejoinWithOldData(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"n2", "n4"} {
-				err := m.CheckJoiningNode(t.Context(), membership.Request{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
+				err := m.CheckJoiningNode(t.Context(), membership.ChangeRequest{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
 				if refused := errors.Is(err, registry.Invalid); refused != (hasRun && name == "n2") {
 					t.Errorf("probe of %s, has data %t: got %v, want Invalid only for n2 with data", name, hasRun, err)
 				}

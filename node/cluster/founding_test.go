@@ -59,7 +59,7 @@ func TestWipedFounderDoesNotBootstrapAgain(t *testing.T) {
 
 // A wiped founder restarts while all other members are down, so it receives no hello. Only Config.Founded keeps it from
 // bootstrapping a second registry.
-func TestMarkerFilePreventsSecondBootstrap(t *testing.T) {
+func TestFoundedSettingPreventsSecondBootstrap(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		var founded atomic.Bool
 		f := startCluster(t, 1, func(_ string, c *Config) { c.Founded = founded.Load() })

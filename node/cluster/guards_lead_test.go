@@ -247,7 +247,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 			p, op := newPassport()
 			f.write(s.name, op)
 			f.mustHavePassports(s.name, p)
-			if s.node().st.LastEntryTime() > registry.MillisOf(time.Now().Add(ahead/2)) {
+			if s.node().st.LastLogEntryTime() > registry.MillisOf(time.Now().Add(ahead/2)) {
 				jumped = true
 			}
 		}

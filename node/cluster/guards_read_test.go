@@ -159,7 +159,7 @@ func TestDeposedLeaderDoesNotRejectValidMembershipChange(t *testing.T) {
 		f.leader("n1").mustAddReplica(t, "r1")
 		ctx, cancel := context.WithTimeout(t.Context(), stuckFor)
 		defer cancel()
-		err := n1.Remove(ctx, "r1")
+		err := n1.RemoveMember(ctx, "r1")
 		switch kind := registry.KindOf(err); {
 		case err == nil:
 			t.Error("a deposed leader changed the members")

@@ -144,7 +144,7 @@ func TestJoinDoesNotChangeFounderAddress(t *testing.T) {
 				return asked.AddMember(timeoutContext(t), peerrpc.Peer{Name: moved.name, Address: moved.address}, false)
 			},
 			"the leader": func() error {
-				return asked.changer.SendToLeaderOnce(timeoutContext(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
+				return asked.changer.SendToLeaderOnce(timeoutContext(t), membership.ChangeRequest{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
 			},
 		} {
 			err := join()
@@ -189,7 +189,7 @@ func TestRemoveMemberRequiresLiveMajority(t *testing.T) {
 		leader := f.waitSettled()
 		name := leader.cfg.Name
 		others := f.followers(leader)
-		if err := leader.Remove(timeoutContext(t), "n9"); registry.KindOf(err) != registry.NotFound {
+		if err := leader.RemoveMember(timeoutContext(t), "n9"); registry.KindOf(err) != registry.NotFound {
 			t.Errorf("removing an unknown node: got %v, want NotFound", err)
 		}
 
@@ -198,12 +198,12 @@ func TestRemoveMemberRequiresLiveMajority(t *testing.T) {
 		testkit.Eventually(t, "the dead one counts as dead", func() bool {
 			return time.Since(leader.reports.All()[others[1]].At) > report.MaxAge
 		})
-		if err := leader.Remove(timeoutContext(t), others[0]); registry.KindOf(err) != registry.Conflict {
+		if err := leader.RemoveMember(timeoutContext(t), others[0]); registry.KindOf(err) != registry.Conflict {
 			t.Fatalf("removing one of the two live voters: got %v, want Conflict", err)
 		}
-		testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(timeoutContext(t), others[1]) == nil })
+		testkit.Eventually(t, "the dead one is removed", func() bool { return leader.RemoveMember(timeoutContext(t), others[1]) == nil })
 		testkit.Eventually(t, "the leader is removed", func() bool {
-			return f.server(others[0]).node().Remove(timeoutContext(t), name) == nil
+			return f.server(others[0]).node().RemoveMember(timeoutContext(t), name) == nil
 		})
 
 		p, op := newPassport()
@@ -397,7 +397,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 		})
 
 		leader := f.waitSettled()
-		err := leader.changer.HandleChangeRequest(timeoutContext(t), leader.cfg.Name, membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before})
+		err := leader.changer.HandleChangeRequest(timeoutContext(t), leader.cfg.Name, membership.ChangeRequest{Change: membership.ChangeRemove, Name: "r", Seen: before})
 		if !errors.Is(err, peerrpc.ErrNoLeader) {
 			t.Errorf("request from before r joined: got %v, want ErrNoLeader", err)
 		}
@@ -409,7 +409,7 @@ func TestStaleMembershipChangeIsRejected(t *testing.T) {
 
 // A request to add an existing member succeeds only once that member is alive and votes. An operator who replaces disks one by
 // one relies on this before going on to the next disk.
-func TestMemberCannotBeAddedAgainWhileDown(t *testing.T) {
+func TestAddMemberFailsWhileExistingMemberIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		f.createPassports("n1", 1)

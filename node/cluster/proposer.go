@@ -130,7 +130,7 @@ func (p *proposer) awaitCommands() {
 // entry advances it by at least a millisecond. Without the pause, more than a thousand entries a second would push registry time
 // ever further ahead. The pause is at most a millisecond for each of the entries that were just sent.
 func (p *proposer) keepPaceWithClock(entries int) {
-	ahead := p.state.LastEntryTime() - p.clocks.Now()
+	ahead := p.state.LastLogEntryTime() - p.clocks.Now()
 	if ahead > 0 {
 		pause := min(int64(ahead), int64(entries))
 		time.Sleep(time.Duration(pause) * time.Millisecond)

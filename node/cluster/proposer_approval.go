@@ -61,7 +61,7 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 		return nil, outcome{err: err}
 	}
 
-	commands, known, err := p.state.ApprovalCommands(pr.command.Approval(), now)
+	commands, known, err := p.state.BuildApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
 		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate the approval
 		// again. No rejection is returned here, because the submitter must confirm this node's leadership before it reports a

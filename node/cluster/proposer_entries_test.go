@@ -57,7 +57,7 @@ func (f completedApply) Error() error  { return f.err }
 func (f completedApply) Response() any { return f.results }
 
 // If leadership is lost between the entries of one batch, each proposal gets the outcome of its own entry.
-func TestEachPartOfBatchHasItsOwnOutcome(t *testing.T) {
+func TestEachEntryOfSplitBatchHasItsOwnOutcome(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		cases := []struct{ fromRaft, want error }{
 			{nil, nil}, // committed

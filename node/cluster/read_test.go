@@ -57,12 +57,12 @@ func TestReadDoesNotJoinLeadershipCheckInProgress(t *testing.T) {
 }
 
 // AwaitAppliedIndex returns when the given Raft index is applied, or with an error when its context ends.
-func TestWaitIndexReturnsOnceIndexIsApplied(t *testing.T) {
+func TestAwaitAppliedIndexReturnsOnceIndexIsApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		at := n.AppliedIndex()
 		if err := n.AwaitAppliedIndex(t.Context(), at); err != nil {
-			t.Errorf("WaitIndex for the applied index: got %v, want nil", err)
+			t.Errorf("AwaitAppliedIndex for the applied index: got %v, want nil", err)
 		}
 
 		done := make(chan error, 1)
@@ -70,7 +70,7 @@ func TestWaitIndexReturnsOnceIndexIsApplied(t *testing.T) {
 		_, op := newPassport()
 		n.mustSubmit(t, op)
 		if err := <-done; err != nil {
-			t.Errorf("WaitIndex for the next index: got %v, want nil", err)
+			t.Errorf("AwaitAppliedIndex for the next index: got %v, want nil", err)
 		}
 
 		ctx, cancel := context.WithCancel(t.Context())
@@ -95,7 +95,7 @@ func (c watchedContext) Done() <-chan struct{} {
 // Close must unblock calls of AwaitAppliedIndex. After a snapshot install, the new state opens only when all readers of the old
 // state have finished. A blocked reader could therefore keep a follower offline until the follower is so far behind that it needs
 // another snapshot.
-func TestWaitIndexFailsWhenClusterCloses(t *testing.T) {
+func TestAwaitAppliedIndexFailsWhenClusterCloses(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		done := make(chan error, 1)
@@ -107,7 +107,7 @@ func TestWaitIndexFailsWhenClusterCloses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := <-done; !errors.Is(err, lifecycle.ErrClosing) {
-			t.Errorf("WaitIndex: got %v, want ErrClosing", err)
+			t.Errorf("AwaitAppliedIndex: got %v, want ErrClosing", err)
 		}
 	})
 }
@@ -128,13 +128,13 @@ func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
 		}
 
 		if registry.KindOf(read) != registry.Unavailable {
-			t.Errorf("ReadIndex in a term without an entry of its own: got %v, want Unavailable", read)
+			t.Errorf("AwaitAcknowledgedWrites in a term without an entry of its own: got %v, want Unavailable", read)
 		}
 		if registry.KindOf(write) != registry.Unavailable {
 			t.Errorf("Submit in a term without an entry of its own: got %v, want Unavailable", write)
 		}
 		if err := n.CheckStalenessWithinLimit(); err != nil {
-			t.Errorf("Bounded on the sole voter: got %v, want nil", err)
+			t.Errorf("CheckStalenessWithinLimit on the sole voter: got %v, want nil", err)
 		}
 	})
 }

@@ -59,7 +59,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 
 // The leader's clock jumps between two comparisons with the peers' clocks. Registry time must not follow the jump. Registry time
 // never goes back, so after such a jump, operations signed with a correct clock would be rejected.
-func TestRegistryTimeIgnoresJumpOfLeadersClock(t *testing.T) {
+func TestRegistryTimeIgnoresLeaderClockJump(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
 			// With guardOff, the test disables the clock check, and expects registry time to jump or a valid write to fail.
@@ -93,7 +93,7 @@ func TestRegistryTimeIgnoresJumpOfLeadersClock(t *testing.T) {
 				f.write("n2", op)
 				f.mustHavePassports("n1", p)
 
-				jumped := n1.st.LastEntryTime() > registry.MillisOf(time.Now().Add(time.Minute))
+				jumped := n1.st.LastLogEntryTime() > registry.MillisOf(time.Now().Add(time.Minute))
 				if wrong := jumped || refused; wrong != guardOff {
 					t.Errorf("registry time jumped: %t, a valid operation was refused: got %t, want either exactly when the guard is off", jumped, refused)
 				}

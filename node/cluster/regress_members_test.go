@@ -98,7 +98,7 @@ func TestWipedVoterIsDemotedBeforeReadmission(t *testing.T) {
 
 // Progress reports that a member sent before it was wiped must not count toward its promotion. Those reports would make the
 // member a voter again before it has caught up.
-func TestWipedNodeIsNotPromotedForEarlierProgress(t *testing.T) {
+func TestWipedNodeIsNotPromotedOnStaleReports(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.waitAllUp()
@@ -227,8 +227,8 @@ func TestRPCsFromRemovedNodeAreRejected(t *testing.T) {
 			{peerrpc.MethodFollowerReport, report.Report{Term: leader.raft.CurrentTerm(), LastIndex: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
 			{peerrpc.MethodReadIndex, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
-			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
-			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
+			{peerrpc.MethodMembership, membership.ChangeRequest{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
+			{peerrpc.MethodMembership, membership.ChangeRequest{Change: membership.ChangeTransfer}},
 			{peerrpc.MethodOverview, peerrpc.EmptyMessage{}},
 			{peerrpc.MethodCheck, maintenance.ComparisonRequest{}},
 			{peerrpc.MethodStateHash, maintenance.StateHashRequest{Index: leader.AppliedIndex()}},
@@ -269,9 +269,9 @@ func TestCancelledMembershipChangeIsNotApplied(t *testing.T) {
 			method  string
 			request any
 		}{
-			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
-			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeRemove, Name: others[1]}},
-			{peerrpc.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
+			{peerrpc.MethodMembership, membership.ChangeRequest{Change: membership.ChangeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
+			{peerrpc.MethodMembership, membership.ChangeRequest{Change: membership.ChangeRemove, Name: others[1]}},
+			{peerrpc.MethodMembership, membership.ChangeRequest{Change: membership.ChangeTransfer, Name: others[1]}},
 			{peerrpc.MethodAdmit, peerrpc.EmptyMessage{}},
 		} {
 			_ = leader.changer.Changing.Acquire(context.Background(), 1) // simulate another change that is in flight

@@ -141,7 +141,7 @@ func TestRecoveredConfigurationIsPersisted(t *testing.T) {
 }
 
 // Truncating the Raft log never removes an entry that is not yet durable in the state.
-func TestSnapshotLeavesNoLogGap(t *testing.T) {
+func TestRaftLogTruncationKeepsUnflushedEntries(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for range 10 {

@@ -80,7 +80,7 @@ func TestSealIsAppendedSoonAfterWrites(t *testing.T) {
 
 		n := f.waitSettled()
 		due, ok := n.st.NextSealTime()
-		if wait := due.Sub(n.st.LastEntryTime().Time()); !ok || wait != time.Minute {
+		if wait := due.Sub(n.st.LastLogEntryTime().Time()); !ok || wait != time.Minute {
 			t.Errorf("the next seal of a journal that does not grow is due after %s, %v, want a minute", wait, ok)
 		}
 	})

@@ -100,7 +100,7 @@ func Open(ctx context.Context, cfg Config, store *state.Store, stateDir *fsm.Dir
 		return nil, err
 	}
 
-	watch, err := clock.NewMonitor(cfg.Dir, cfg.Name, cfg.Clock, store.LastEntryTime)
+	watch, err := clock.NewMonitor(cfg.Dir, cfg.Name, cfg.Clock, store.LastLogEntryTime)
 	if err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 	}
 	c.raft.SetInstance(instance)
 	c.startBackupCheck(logEnd, ready.MayParticipate)
-	c.others.SetHandlers(c.raft.Members, c.dispatch) // from here on, c.dispatch serves RPCs from other nodes
+	c.others.SetMemberSourceAndHandler(c.raft.Members, c.dispatch) // from here on, c.dispatch serves RPCs from other nodes
 
 	c.startLocalLoops(filter)
 	if !c.others.IsStandalone() {

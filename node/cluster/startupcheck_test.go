@@ -16,7 +16,7 @@ import (
 
 // At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but n1 and n3 together must still
 // count as a majority. Otherwise no leader could be elected.
-func TestEmptyFounderCountsTowardsStartupQuorum(t *testing.T) {
+func TestFounderWithoutEntriesCountsTowardsStartupQuorum(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		for _, other := range []string{"n1", "n2"} {

@@ -64,7 +64,7 @@ func TestOutdatedReleaseCannotJoin(t *testing.T) {
 
 // A member without data does not start if its release is too old for the cluster version. Once admitted, it could not
 // apply the log.
-func TestOutdatedReleaseDoesNotStart(t *testing.T) {
+func TestEmptyMemberWithOutdatedReleaseDoesNotStart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n4" {

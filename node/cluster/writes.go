@@ -104,7 +104,7 @@ func (w *writes) clusterVersionSubmission(clusterVersion uint32) submission {
 
 // checkClusterVersion returns an error unless all members are ready for the cluster version.
 func (w *writes) checkClusterVersion(clusterVersion uint32) error {
-	return membership.CheckClusterVersion(clusterVersion, w.cfg.Name, w.state.EntriesLeftToBackfill(),
+	return membership.CheckClusterVersionUpgrade(clusterVersion, w.cfg.Name, w.state.EntriesLeftToBackfill(),
 		w.raft.Members(), w.reports.All(), time.Now())
 }
 
@@ -279,7 +279,7 @@ func (w *writes) proposeDueTick() {
 	if term == nil {
 		return
 	}
-	registryTime := max(w.clocks.Now(), w.state.LastEntryTime())
+	registryTime := max(w.clocks.Now(), w.state.LastLogEntryTime())
 	if !w.state.IsTickDue(registryTime) || w.CheckWritable(term) != nil {
 		return
 	}

@@ -64,8 +64,8 @@ func TestOpenDirRemovesLeftoverStates(t *testing.T) {
 	}
 }
 
-// OpenDir and RemoveAll leave an operator's files alone, even if their names resemble the node's own. Matching only the prefixes
-// "state" and "checkpoint-" would delete backups and the checkpoint key.
+// OpenDir and RemoveAllStates leave an operator's files alone, even if their names resemble the node's own. Matching only the
+// prefixes "state" and "checkpoint-" would delete backups and the checkpoint key.
 func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -77,7 +77,7 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	}
 
 	_, err := OpenDir(vfs.Default, dir)
-	if err := errors.Join(err, RemoveAll(dir)); err != nil {
+	if err := errors.Join(err, RemoveAllStates(dir)); err != nil {
 		t.Fatal(err)
 	}
 	if left, _ := vfs.Default.List(dir); len(left) != len(names) {

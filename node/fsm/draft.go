@@ -33,7 +33,7 @@ func OpenRestoringState(dir string, o state.Options) (*RestoringState, error) {
 	return &RestoringState{Store: store, dir: dir, options: o}, nil
 }
 
-// savepointDir returns the savepoint's directory. It is named so that OpenDir and RemoveAll clean it up after a crash.
+// savepointDir returns the savepoint's directory. It is named so that OpenDir and RemoveAllStates clean it up after a crash.
 func (d *RestoringState) savepointDir() string { return d.dir + partial }
 
 func (d *RestoringState) savepointState() string {

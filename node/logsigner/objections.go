@@ -162,7 +162,7 @@ func (s *ObjectionStore) Add(newObjections ...Objection) error {
 
 	text, err := json.Marshal(objectionsFile{objectionsVersion, s.all})
 	if err == nil {
-		err = vfsutil.Replace(s.path, append(text, '\n'), 0o600)
+		err = vfsutil.ReplaceFile(s.path, append(text, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot save the objections of witnesses (their reports of a conflicting log): %w", err)

@@ -91,7 +91,7 @@ func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, raftConf
 	if raftConfigIndex > 0 {
 		guard = fmt.Appendf(guard, membersFormat, guardVersion, raftConfigIndex)
 	}
-	if err := vfsutil.Replace(s.GuardPath, guard, 0o600); err != nil {
+	if err := vfsutil.ReplaceFile(s.GuardPath, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
 	}
 

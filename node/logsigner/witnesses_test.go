@@ -101,7 +101,7 @@ func TestWitnessesMustConfirmThatLogIsCurrent(t *testing.T) {
 
 // A refusal to cosign is an objection only if it shows that the witness has seen a different history. Status 409 reports a
 // conflict with the witness's checkpoint. Status 422 rejects the proof or, from an auditor, the log's content.
-func TestRefusalIsObjectionOnlyIfHistoriesDiffer(t *testing.T) {
+func TestWitnessRejectionIsObjectionOnlyIfLogIsForked(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.SealAndSnapshot()
@@ -227,7 +227,7 @@ func TestSlowWitnessIsNotAwaitedAfterQuorum(t *testing.T) {
 
 // After status 429, a witness gets no requests until Retry-After has passed. The pause is capped. If the header is invalid, the
 // default pause applies. The fake clock starts at midnight on 1 January 2000.
-func TestRetryWaitsAsLongAsWitnessAsks(t *testing.T) {
+func TestWitnessClientHonoursRetryAfter(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]time.Duration{
 		"20":                            20 * time.Second,

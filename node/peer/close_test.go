@@ -21,9 +21,9 @@ func TestClosedMeshLeavesNoGoroutines(t *testing.T) {
 		m1, m2 := open(t, c1), open(t, c2)
 
 		// Open a Raft connection, a call that never gets a response, and an unfinished handshake.
-		echo(t, m1.Raft())
+		echo(t, m1.OpenRaftStreamLayer())
 		serveCalls(t, m1)
-		r2 := m2.Raft()
+		r2 := m2.OpenRaftStreamLayer()
 		raftConn, err := r2.Dial(raftTarget(m1), 0)
 		if err != nil {
 			t.Fatal(err)
@@ -71,7 +71,7 @@ func TestClosedMeshLeavesNoGoroutines(t *testing.T) {
 		if _, err := r2.Dial(raftTarget(m1), 0); err == nil {
 			t.Error("Dial after Close: got nil, want an error")
 		}
-		if _, err := m2.Raft().Accept(); !errors.Is(err, net.ErrClosed) {
+		if _, err := m2.OpenRaftStreamLayer().Accept(); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("Accept after Close: got %v, want net.ErrClosed", err)
 		}
 		if _, err := memnet.Dial(t.Context(), "tcp", m1.Addr()); err == nil {
@@ -87,10 +87,10 @@ func TestDialFailsAfterClose(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
-		echo(t, m1.Raft())
-		previous := m2.Raft()
+		echo(t, m1.OpenRaftStreamLayer())
+		previous := m2.OpenRaftStreamLayer()
 		previous.Close()
-		present := m2.Raft()
+		present := m2.OpenRaftStreamLayer()
 		if _, err := previous.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("Dial on a closed layer: got %v, want net.ErrClosed", err)
 		}

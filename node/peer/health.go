@@ -39,8 +39,8 @@ func (m *Mesh) CertificateWarning() string {
 	return warning
 }
 
-// Warnings returns any problems with the listener and the certificate files. It does no I/O.
-func (m *Mesh) Warnings() (all []string) {
+// HealthWarnings returns any problems with the listener and the certificate files. It does no I/O.
+func (m *Mesh) HealthWarnings() (all []string) {
 	if m.unreachableOnLoopback() {
 		all = append(all, errLoopback.Error())
 	}

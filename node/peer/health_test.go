@@ -35,7 +35,7 @@ func TestCertificateExpiryIsReportedOnBothSides(t *testing.T) {
 
 		time.Sleep(2 * time.Hour)
 		expect(n1.Fault(), "(node-cert) expired on")
-		_, err := n2.Raft().Dial(raftTarget(n1), 0)
+		_, err := n2.OpenRaftStreamLayer().Dial(raftTarget(n1), 0)
 		expect(errtext.PublicCause(err), "its certificate has expired")
 
 		// A renewed certificate ends the warning.
@@ -64,7 +64,7 @@ func TestLoopbackListenerIsReportedIfPeersAreRemote(t *testing.T) {
 			return nil, &net.OpError{Op: "dial", Addr: net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)), Err: syscall.ECONNREFUSED}
 		}
 
-		layer := n1.Raft()
+		layer := n1.OpenRaftStreamLayer()
 
 		_, _ = layer.Dial("n2=127.0.0.2:7500", 0)
 		if err := n1.Fault(); err != nil {
@@ -78,7 +78,7 @@ func TestLoopbackListenerIsReportedIfPeersAreRemote(t *testing.T) {
 			t.Errorf("Fault with a peer on another machine: got %v, want the setting to change", err)
 		}
 
-		_, err := open(t, ca.issue(t, "n2")).Raft().Dial(raftTarget(n1), 0)
+		_, err := open(t, ca.issue(t, "n2")).OpenRaftStreamLayer().Dial(raftTarget(n1), 0)
 		if err != nil || n1.Fault() != nil {
 			t.Errorf("after a peer has connected, as through a tunnel: got %v and the fault %v, want neither", err, n1.Fault())
 		}

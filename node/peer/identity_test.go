@@ -170,9 +170,9 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 			t.Fatalf("Reload of unchanged files: got %v, %v, want false, nil", changed, err)
 		}
 
-		raft1 := m1.Raft()
+		raft1 := m1.OpenRaftStreamLayer()
 		echo(t, raft1)
-		raft2 := m2.Raft()
+		raft2 := m2.OpenRaftStreamLayer()
 		old, err := raft2.Dial(raftTarget(m1), 0)
 		if err != nil {
 			t.Fatal(err)

@@ -57,7 +57,7 @@ func ping(t *testing.T, conn net.Conn) {
 
 func transport(m *Mesh) *raft.NetworkTransport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: m.Raft(), MaxPool: 2, Timeout: 10 * time.Second, Logger: hclog.NewNullLogger(),
+		Stream: m.OpenRaftStreamLayer(), MaxPool: 2, Timeout: 10 * time.Second, Logger: hclog.NewNullLogger(),
 	})
 }
 
@@ -159,7 +159,7 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 		}),
 	}
 
-	l := m.RPCListener()
+	l := m.OpenRPCListener()
 	go s.Serve(l)
 	t.Cleanup(func() { s.Close() })
 	return s
@@ -248,7 +248,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
-		l := m1.RPCListener()
+		l := m1.OpenRPCListener()
 		accepted := make(chan net.Conn, 1)
 		go func() {
 			conn, _ := l.Accept()
@@ -273,7 +273,7 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 }
 
 // RemoteNodeName returns the peer's name only for a Mesh connection.
-func TestConnectionOutsideMeshHasNoPeerName(t *testing.T) {
+func TestRemoteNodeNameIsEmptyForNonMeshConnection(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()
 	defer a.Close()
@@ -293,8 +293,8 @@ func TestHandshakeDeadlineIsCleared(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
-		echo(t, m1.Raft())
-		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
+		echo(t, m1.OpenRaftStreamLayer())
+		conn, err := m2.OpenRaftStreamLayer().Dial(raftTarget(m1), 0)
 		if err != nil {
 			t.Fatal(err)
 		}

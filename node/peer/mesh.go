@@ -152,19 +152,19 @@ func openOn(n network, c Config) (*Mesh, error) {
 // Addr returns the host:port that the mesh is bound to.
 func (m *Mesh) Addr() string { return m.listener.Addr().String() }
 
-// Raft returns a stream layer for a raft.NetworkTransport. Its Dial expects addresses from RaftAddress. Closing the layer closes
-// its connections, both accepted and dialled.
+// OpenRaftStreamLayer returns a stream layer for a raft.NetworkTransport. Its Dial expects addresses from RaftAddress. Closing
+// the layer closes its connections, both accepted and dialled.
 //
 // This method may be called again when Raft restarts. It then closes the previous layer, if that is still open. While no layer is
 // open, other nodes' connections wait up to openWait, and are then rejected with a reason.
-func (m *Mesh) Raft() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)} }
+func (m *Mesh) OpenRaftStreamLayer() raft.StreamLayer { return raftLayer{m.openLayer(kindRaft)} }
 
-// RPCListener returns a listener for the http.Server that serves other nodes' calls, which use HTTP/1.1. Each connection is a
+// OpenRPCListener returns a listener for the http.Server that serves other nodes' calls, which use HTTP/1.1. Each connection is a
 // *tls.Conn that has completed its handshake.
 //
-// Closing the listener does not close accepted connections, because the server may still be responding on them. Like Mesh.Raft,
-// RPCListener may be called again.
-func (m *Mesh) RPCListener() net.Listener { return m.openLayer(kindCalls) }
+// Closing the listener does not close accepted connections, because the server may still be responding on them. Like
+// Mesh.OpenRaftStreamLayer, It may be called again.
+func (m *Mesh) OpenRPCListener() net.Listener { return m.openLayer(kindCalls) }
 
 // RemoteNodeName returns the name of the node at the other end of an accepted connection, from its verified
 // certificate. It returns "" for a connection that is not from a Mesh. It is meant for

@@ -125,9 +125,9 @@ func (m *Mesh) noteMember(l *link, name string) {
 	m.pending.known[memberKey{member: name, dialled: l.kind == kindOut}] = IPOf(l.RemoteAddr())
 }
 
-// UnauthenticatedConns returns the number of unauthenticated connections. It also returns how many such connections the mesh has
-// evicted so far to make room for new ones.
-func (m *Mesh) UnauthenticatedConns() (waiting int, evicted uint64) {
+// UnauthenticatedConnCounts returns the number of unauthenticated connections. It also returns how many such connections the mesh
+// has evicted so far to make room for new ones.
+func (m *Mesh) UnauthenticatedConnCounts() (waiting int, evicted uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return len(m.pending.waiting), m.pending.evictions

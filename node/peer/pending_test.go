@@ -56,10 +56,10 @@ func TestIdleConnectionsDoNotLockOutMembers(t *testing.T) {
 				c1, c2 := ca.issue(t, "n1"), ca.issue(t, "n2")
 				c1.HandshakeTimeout = time.Hour // idle connections never time out
 				m1, m2 := open(t, c1), open(t, c2)
-				echo(t, m1.Raft())
+				echo(t, m1.OpenRaftStreamLayer())
 				flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
 				testkit.Eventually(t, "a stranger is evicted", func() bool {
-					_, evictions := m1.UnauthenticatedConns()
+					_, evictions := m1.UnauthenticatedConnCounts()
 					return evictions > 0
 				})
 

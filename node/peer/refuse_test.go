@@ -162,7 +162,7 @@ func TestInvalidConnectionsAreClosedAndLogged(t *testing.T) {
 				c.Log = log.logger()
 				c.Admit = func(name string) bool { return name != "n9" }
 				m := open(t, c)
-				layer := m.Raft()
+				layer := m.OpenRaftStreamLayer()
 				go func() {
 					if conn, err := layer.Accept(); err == nil {
 						t.Errorf("Raft got a connection of %q", RemoteNodeName(conn))
@@ -221,8 +221,8 @@ func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 		m1 := open(t, c1)
 		m2 := open(t, ca.issue(t, "n2"))
 		m9 := open(t, ca.issue(t, "n9"))
-		echo(t, m1.Raft())
-		r2 := m2.Raft()
+		echo(t, m1.OpenRaftStreamLayer())
+		r2 := m2.OpenRaftStreamLayer()
 
 		// The address has an invalid port, or no node name.
 		_, err := r2.Dial(raftTarget(m2)+"x", 0)
@@ -237,7 +237,7 @@ func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 		expectErrorWith(t, err, at, `certificate for "n3"`, "valid for n1")
 
 		// n1 does not admit n9.
-		_, err = m9.Raft().Dial(raftTarget(m1), 0)
+		_, err = m9.OpenRaftStreamLayer().Dial(raftTarget(m1), 0)
 		expectRefusal(t, err, "n1", cause.NotMember)
 
 		// An impostor has a certificate for n1 from another CA, and admits every node.
@@ -309,7 +309,7 @@ func TestWildcardCertificateIsRefused(t *testing.T) {
 		replaceFile(t, c.Cert, cert)
 		replaceFile(t, c.Key, key)
 		w := open(t, c)
-		echo(t, w.RPCListener())
+		echo(t, w.OpenRPCListener())
 		_, err = m.dial(t.Context(), "n3.example", w.Addr(), kindCalls, nil)
 		expectErrorWith(t, err, "node n3.example", `certificate is for "n1", "*.example"`)
 	})
@@ -323,8 +323,8 @@ func TestRaftAndRPCHaveSeparateConnectionLimits(t *testing.T) {
 		c := ca.issue(t, "n1")
 		c.MaxConns = 2
 		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
-		echo(t, m1.Raft())
-		echo(t, m1.RPCListener())
+		echo(t, m1.OpenRaftStreamLayer())
+		echo(t, m1.OpenRPCListener())
 		dial := func(k kind) (net.Conn, error) { return m2.dial(t.Context(), "n1", m1.Addr(), k, nil) }
 		var calls []net.Conn
 		for range 2 {
@@ -374,12 +374,12 @@ func TestOldestUnauthenticatedConnectionIsClosedAtLimit(t *testing.T) {
 			defer conn.Close()
 			strangers = append(strangers, conn)
 			testkit.Eventually(t, "the stranger to be counted", func() bool {
-				n, gone := m.UnauthenticatedConns()
+				n, gone := m.UnauthenticatedConnCounts()
 				return n+int(gone) == i+1
 			})
 		}
 		expectClosed(t, strangers[0])
-		if n, evictions := m.UnauthenticatedConns(); n != 2 || evictions != 1 || m.connCount() != 2 {
+		if n, evictions := m.UnauthenticatedConnCounts(); n != 2 || evictions != 1 || m.connCount() != 2 {
 			t.Errorf("%d strangers wait and %d gave way, %d connections are listed, want 2, 1 and 2", n, evictions, m.connCount())
 		}
 		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errEvicted.Error()) })
@@ -395,7 +395,7 @@ func TestUnacceptedConnectionIsClosed(t *testing.T) {
 		var log logBuffer
 		c.Log = log.logger()
 		m1, m2 := open(t, c), open(t, ca.issue(t, "n2"))
-		m1.RPCListener() // a listener on which nobody calls Accept
+		m1.OpenRPCListener() // a listener on which nobody calls Accept
 		conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -461,7 +461,7 @@ func TestNodeWarnsIfRemovedPeerKeepsConnecting(t *testing.T) {
 		c.Log = log.logger()
 		c.Admit = func(string) bool { return !removed.Load() }
 		m := open(t, c)
-		echo(t, m.Raft())
+		echo(t, m.OpenRaftStreamLayer())
 
 		connect := func(name string) {
 			time.Sleep(refusalLogInterval)

@@ -35,8 +35,8 @@ func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 		n2 := open(t, c2)
 		intruder := open(t, stolen)
 		for _, m := range []*Mesh{n1, intruder} {
-			echo(t, m.Raft())
-			echo(t, m.RPCListener())
+			echo(t, m.OpenRaftStreamLayer())
+			echo(t, m.OpenRPCListener())
 		}
 
 		dial := func(from, to *Mesh, k kind) net.Conn {
@@ -130,8 +130,8 @@ func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 		ca := newTestAuthority(t)
 		m1 := open(t, ca.issue(t, "n1"))
 		m2 := open(t, ca.issue(t, "n2"))
-		echo(t, m1.Raft())
-		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
+		echo(t, m1.OpenRaftStreamLayer())
+		conn, err := m2.OpenRaftStreamLayer().Dial(raftTarget(m1), 0)
 		if err != nil {
 			t.Fatal(err)
 		}

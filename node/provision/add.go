@@ -18,7 +18,7 @@ type AddNodesPlan struct {
 // PlanAddNodes reads a cluster directory, and checks that the given nodes can be added to it. It writes nothing. clusterDir must be
 // absolute.
 func PlanAddNodes(deps Dependencies, clusterDir string, newNodes []Node, options NodeOptions) (*AddNodesPlan, error) {
-	d, err := Open(deps, clusterDir)
+	d, err := OpenClusterDir(deps, clusterDir)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ type ClusterDir struct {
 	founders []peerrpc.Peer
 	logHost  string   // empty if the nodes have no checkpoint key
 	plan     []Node   // all nodes that the directory will hold
-	members  []member // the existing nodes that Open found
+	members  []member // the existing nodes that OpenClusterDir found
 
 	policy        []byte // the signed policy, ending in a newline
 	accreditation []byte // the accreditation key as PEM, or nil if the policy was signed elsewhere

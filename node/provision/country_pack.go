@@ -50,7 +50,7 @@ func (c *CountryDir) PublishZone() error {
 	if err != nil {
 		return err
 	}
-	online, err := c.env.Keys.Key(filepath.Join(c.dir, c.servers[c.first].path(keyOf("zone"))))
+	online, err := c.env.Keys.LoadSigner(filepath.Join(c.dir, c.servers[c.first].path(keyOf("zone"))))
 	if err != nil {
 		return err
 	}

@@ -107,7 +107,7 @@ var settingName = regexp.MustCompile(`^[A-Za-z][\w-]*$`)
 // readWitnesses reads a trust file. If the file has no line for the registry's own log, readWitnesses adds one. The operator
 // cannot write that line in advance, because the line contains the new registry's key.
 func (d *ClusterDir) readWitnesses(path string) ([]byte, error) {
-	text, err := input.TrustFile(path)
+	text, err := input.ReadTrustFile(path)
 	if err != nil {
 		return nil, err
 	}

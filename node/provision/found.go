@@ -129,7 +129,7 @@ func firstCheckpointKey(env Dependencies, name string) ([]byte, error) {
 		return key.PEM()
 	}
 
-	file, _ := env.Keys.KeyPath(name)
+	file, _ := env.Keys.ResolveKeyPath(name)
 	key, err := keyring.ReadWithoutDecrypting(file)
 	switch {
 	case err != nil:

@@ -25,9 +25,9 @@ type member struct {
 	config node.Config
 }
 
-// Open reads a cluster directory and the nodes in it. dir must be absolute. Open reads the country and the founding members from
-// the first node's file, and does not check that the other files agree.
-func Open(deps Dependencies, dir string) (*ClusterDir, error) {
+// OpenClusterDir reads a cluster directory and the nodes in it. dir must be absolute. It reads the country and the founding
+// members from the first node's file, and does not check that the other files agree.
+func OpenClusterDir(deps Dependencies, dir string) (*ClusterDir, error) {
 	d := newCluster(deps, dir)
 	var err error
 	if d.trusted, err = pemfile.Read(filepath.Join(dir, authorityCertFile)); err != nil {

@@ -115,7 +115,7 @@ func ReplaceSettingsFile(path string, text []byte) error {
 		return err
 	}
 
-	draft, err := outfile.NewDraft(target)
+	draft, err := outfile.NewPendingFile(target)
 	if err != nil {
 		return err
 	}

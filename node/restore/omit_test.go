@@ -42,7 +42,7 @@ func TestRestoreOmitsOnlyUnverifiableWrites(t *testing.T) {
 }
 
 // A busy leader puts a seal and client writes into the same Raft entry. Only the unproved commands after the seal are omitted.
-func TestRestoreOmitsRestOfRaftEntryAfterSeal(t *testing.T) {
+func TestRestoreOmitsUnprovedCommandsThatShareEntryWithSeal(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
 		c.add(c.zone(), seal(), c.zone())

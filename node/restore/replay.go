@@ -53,7 +53,7 @@ func (e *fileError) Unwrap() error { return e.Err }
 // an error, the caller must discard the state. If changes are lost, the error gives the latest time that a restore can reach.
 func (r *replayer) run(ctx context.Context) error {
 	r.index, _ = r.store.AppliedIndexAndTerm()
-	r.latest = r.store.LastEntryTime()
+	r.latest = r.store.LastLogEntryTime()
 	if r.isTooLate(r.latest) {
 		return fmt.Errorf("the backup has entries up to %s, which is after --until: %w", wire.Time(r.latest), errTooLate)
 	}

@@ -115,7 +115,7 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.RestorePla
 		}
 	}
 
-	plan.SortBackups()
+	plan.SortBackupsByRaftIndex()
 	return nil
 }
 
@@ -247,7 +247,7 @@ func (r *Restore) restoreBackup(ctx context.Context, plan backups.RestorePlan, b
 		return Result{}, err
 	}
 
-	in, err := r.OpenFile(ctx, b.File)
+	in, err := r.OpenCatalogFile(ctx, b.File)
 	if err != nil {
 		return Result{}, err
 	}

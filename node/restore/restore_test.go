@@ -80,7 +80,7 @@ func TestRestoreRejectsBrokenChainOfChangeFiles(t *testing.T) {
 	}
 }
 
-func TestRestoreAppliesChangeFilesFromBackupDirectory(t *testing.T) {
+func TestRestoreAppliesChangeFilesBesideNamedBackup(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files     string

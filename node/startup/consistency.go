@@ -40,7 +40,7 @@ const invalidStateFile = "unfit"
 // MarkStateInvalid writes a marker file that declares the current state invalid, so that the node refuses to start on that state
 // again.
 func (d *NodeStorage) MarkStateInvalid(why error) error {
-	return vfsutil.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
+	return vfsutil.ReplaceFile(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.ActiveStateName()+"\n"+why.Error()), 0o600)
 }
 
 // CheckStateValid returns an error if MarkStateInvalid has declared the current state invalid. If another state has been
@@ -55,7 +55,7 @@ func CheckStateValid(dataDir string, stateDir *fsm.Dir) error {
 		return err
 	}
 
-	if name, why, _ := strings.Cut(string(text), "\n"); name == stateDir.Name() {
+	if name, why, _ := strings.Cut(string(text), "\n"); name == stateDir.ActiveStateName() {
 		return fmt.Errorf("an earlier run marked this node's data as invalid: %s (to start with it anyway, remove %s)", why, path)
 	}
 	return os.Remove(path)

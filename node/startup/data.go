@@ -191,7 +191,7 @@ func (d *NodeStorage) ScrubbedIndex() uint64 { return d.scrubbed.Load() }
 
 // SetScrubbedIndex durably records that erased data are physically gone up to the Raft index.
 func (d *NodeStorage) SetScrubbedIndex(index uint64) error {
-	if err := vfsutil.Replace(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
+	if err := vfsutil.ReplaceFile(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
 		return err
 	}
 	d.scrubbed.Store(index)

@@ -101,7 +101,7 @@ func (r *HighWaterMarks) Save() {
 	if !dirty || err != nil {
 		return
 	}
-	if err := vfsutil.Replace(r.path, data, 0o600); err != nil {
+	if err := vfsutil.ReplaceFile(r.path, data, 0o600); err != nil {
 		r.mu.Lock()
 		r.dirty = true
 		r.mu.Unlock()

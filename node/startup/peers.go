@@ -42,9 +42,9 @@ type phase struct {
 	answer  peerrpc.Handler
 }
 
-// SetHandlers replaces the two functions that change when Raft starts: the source of the newest Raft configuration, and the
-// handler of incoming calls.
-func (o *Peers) SetHandlers(members func() raft.Configuration, handleCall peerrpc.Handler) {
+// SetMemberSourceAndHandler replaces the two functions that change when Raft starts: the source of the newest Raft configuration,
+// and the handler of incoming calls.
+func (o *Peers) SetMemberSourceAndHandler(members func() raft.Configuration, handleCall peerrpc.Handler) {
 	o.phase.Store(&phase{members, handleCall})
 }
 

@@ -28,7 +28,7 @@ func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.R
 	if HasNeverJoinedCluster(cfg, dataDir) {
 		// Create RestoreMarkerFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
 		// during the deletion, the next restore deletes the rest.
-		if err := vfsutil.Replace(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
+		if err := vfsutil.ReplaceFile(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
 	}
@@ -51,7 +51,7 @@ func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.R
 			dataDir))
 	}
 
-	if err := vfsutil.Replace(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
+	if err := vfsutil.ReplaceFile(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
 	var shared *fsm.HistoryPrefix
@@ -131,7 +131,7 @@ func clearInterrupted(cfg Config, dir string) error {
 	if !WasRestoreInterrupted(dir) {
 		return nil
 	}
-	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
+	return errors.Join(fsm.RemoveAllStates(dir), os.RemoveAll(cfg.Dir))
 }
 
 // createRestoredLog creates an empty Raft log that records the restore. The shared argument comes from

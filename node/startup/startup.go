@@ -70,7 +70,7 @@ func newStartup(lifetime context.Context, cfg Config, data *NodeStorage, process
 	others := &Peers{cfg: cfg, data: data, ctx: lifetime, ProcessID: process}
 	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.RolledBack}
 	// Until Raft starts, the membership comes from the stored data, and b.answer serves the peers' calls.
-	b.others.SetHandlers(data.Members, b.answer)
+	b.others.SetMemberSourceAndHandler(data.Members, b.answer)
 	return b
 }
 

@@ -44,7 +44,7 @@ func newActor(rt *rapid.T, fs vfs.FS) *actor {
 			records:     map[registry.ID]*modelRecord{},
 			acceptances: map[registry.OpID]bool{},
 			entries:     []registry.EntryType{registry.EntryPolicy},
-			last:        fx.store.LastEntryTime(),
+			last:        fx.store.LastLogEntryTime(),
 		},
 	}
 

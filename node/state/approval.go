@@ -64,7 +64,7 @@ func parseApproval(raw []byte) (registry.Signed, error) {
 }
 
 // Approval returns the approval if c is a placeholder for one, and otherwise nil. Do not propose a placeholder: propose the
-// commands from Store.ApprovalCommands instead.
+// commands from Store.BuildApprovalCommands instead.
 func (c *Command) Approval() *Approval {
 	a, _ := c.object.(*Approval)
 	return a
@@ -73,21 +73,21 @@ func (c *Command) Approval() *Approval {
 // checkApproval implements ValidateAndBuildProposal for an approval. The proposal's command is only a placeholder, because other
 // writes may be applied before the approval is proposed.
 func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Result, error) {
-	_, known, err := s.ApprovalCommands(a, now)
+	_, known, err := s.BuildApprovalCommands(a, now)
 	if err != nil || known != nil {
 		return Proposal{}, known, err
 	}
 	return Proposal{Command{Type: TickCommand, object: a}}, nil, nil
 }
 
-// ApprovalCommands validates an approval. It returns exactly one of three things:
+// BuildApprovalCommands validates an approval. It returns exactly one of three things:
 //   - the approval's two commands;
 //   - if the approval is a duplicate, the original result of its status statement;
 //   - an error like those of ValidateAndBuildProposal.
 //
 // The caller must put both commands in one batch, with Batch.Time set to the "now" argument. The caller must also ensure that no
 // operation, status or policy is applied between this call and that batch. ApplyBatch then accepts both commands.
-func (s *Store) ApprovalCommands(a *Approval, now registry.Millis) ([]Command, *Result, error) {
+func (s *Store) BuildApprovalCommands(a *Approval, now registry.Millis) ([]Command, *Result, error) {
 	cur := s.visible.Load()
 	if cur.policy == nil {
 		return nil, nil, noPolicy()

@@ -42,12 +42,12 @@ func (l Log) BuildBundle(ctx context.Context, id registry.ID, q proof.Query, onS
 	})
 }
 
-// SubjectBundle returns the proof of the published map's entry for any subject. Any error has the kind Unavailable.
+// BuildSubjectBundle returns the proof of the published map's entry for any subject. Any error has the kind Unavailable.
 //
 // Anyone can read subjects from the log and request their bundles. The bundle therefore contains no signed objects, which could
 // reveal private data. A provider's statement about a strand, for example, would reveal which passport has the strand. There are
 // two exceptions, both public: the policy's bundle includes its history, and the root zone's bundle includes its last entry.
-func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
+func (l Log) BuildSubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
 		if subject == merkle.PolicyKey(string(p.country)) {
@@ -175,7 +175,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 			return err
 		}
 		return unknownEntries("from", q.From, 0)
-	case opening.Status.Record() == merkle.Erased: // the map alone proves the erasure
+	case opening.Status.RecordPart() == merkle.Erased: // the map alone proves the erasure
 		return nil
 	}
 
@@ -215,7 +215,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 		}
 	}
 
-	deactivated := opening.Status.Record() == merkle.Deactivated && q.Version == ""
+	deactivated := opening.Status.RecordPart() == merkle.Deactivated && q.Version == ""
 	if rec.lineage.Kind != registry.Passport || deactivated {
 		return nil
 	}

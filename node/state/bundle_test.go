@@ -143,7 +143,7 @@ func (a *actor) publishAndProve() {
 // auditLog replays the published log as an auditor does. An auditor must accept everything that the state machine has accepted.
 func auditLog(s *Store) error {
 	p := s.Log().CurrentPublication()
-	b, err := s.Log().SubjectBundle(context.Background(), merkle.PolicyKey(string(s.Policy().Country)))
+	b, err := s.Log().BuildSubjectBundle(context.Background(), merkle.PolicyKey(string(s.Policy().Country)))
 	if err != nil {
 		return err
 	}
@@ -460,7 +460,7 @@ func TestPassportBundleVerifiesDespiteInvalidProviders(t *testing.T) {
 
 	// A client that has the disclosure can still look up the private strand.
 	subject := merkle.StrandKey(string(alice.id), granted.Text)
-	b, err := fx.store.Log().SubjectBundle(t.Context(), subject)
+	b, err := fx.store.Log().BuildSubjectBundle(t.Context(), subject)
 	must(t, err)
 	if o, err := merkle.VerifyMapProof(b.Subject.Map, merkle.Hash(b.Seal.Root), subject); err != nil ||
 		merkle.LeafType(o.Status) != merkle.TypeAccepted {

@@ -147,7 +147,7 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 				_, _, _ = fx.store.RecordHistory(id, nil, 5)
 				_, _ = fx.store.LogEntries(0, 10)
 				_, _, _ = fx.store.SearchOrganisations(OrganisationQuery{Name: "va"})
-				_, _ = fx.store.RecordAtTime(id, fx.store.LastEntryTime())
+				_, _ = fx.store.RecordAtTime(id, fx.store.LastLogEntryTime())
 			}
 		})
 	}
@@ -220,7 +220,7 @@ func TestCloseMakesStateDurable(t *testing.T) {
 }
 
 // VerifyContent detects a row that was changed outside ApplyBatch.
-func TestVerifyContentFindsDamage(t *testing.T) {
+func TestVerifyContentDetectsAddedAndDeletedRows(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	p := fx.createPassport()

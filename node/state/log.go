@@ -200,8 +200,8 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	return nil
 }
 
-// LogSize returns the number of log entries that have been added to the log's Merkle tree.
-func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
+// MerkleLogSize returns the number of log entries that have been added to the log's Merkle tree.
+func (s *Store) MerkleLogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
 // EntriesLeftToBackfill returns how many log entries BackfillMerkleTrees still has to add to the Merkle trees. The result is 0 at
 // VersionWithLog and above, because the next seal adds the entries.

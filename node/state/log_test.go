@@ -192,7 +192,7 @@ func TestSealIsDueSoonerAfterWrite(t *testing.T) {
 	wantDue("never sealed", time.Time{}, true)
 	fx.now += 5000
 	fx.seal()
-	sealed := s.LastEntryTime().Time()
+	sealed := s.LastLogEntryTime().Time()
 	wantDue("nothing since the seal", sealed.Add(time.Minute), true)
 
 	fx.createProvider("Vault")
@@ -201,7 +201,7 @@ func TestSealIsDueSoonerAfterWrite(t *testing.T) {
 	wantDue("much since the seal", time.Time{}, true)
 
 	fx.seal()
-	wantDue("sealed again", s.LastEntryTime().Time().Add(time.Minute), true)
+	wantDue("sealed again", s.LastLogEntryTime().Time().Add(time.Minute), true)
 }
 
 // Backfilling the trees adds no seal, so the first seal is due as soon as the cluster version rises.
@@ -264,7 +264,7 @@ func TestSealCommandAppendsMapRootToLog(t *testing.T) {
 }
 
 // Any log entry closes the channel from NextAppendSignal(true). The channel from NextAppendSignal(false) ignores seals.
-func TestWatcherCanIgnoreSeals(t *testing.T) {
+func TestAppendSignalCanIgnoreSeals(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	wantWoken := func(what string, grown <-chan struct{}, want bool) {

@@ -25,7 +25,7 @@ func TestLogCanBeSearchedByTime(t *testing.T) {
 	for range 5 {
 		fx.now = fx.now.Add(time.Minute)
 		fx.createPassport()
-		times = append(times, fx.store.LastEntryTime())
+		times = append(times, fx.store.LastLogEntryTime())
 	}
 
 	// Query from 1 ms before each entry, with a limit of 2. The count includes the entries beyond the limit.

@@ -120,7 +120,7 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 		signed:    true,
 	}
 
-	began := fx.store.LastEntryTime()
+	began := fx.store.LastLogEntryTime()
 	var entries []Entry
 	index, term := fx.store.AppliedIndexAndTerm()
 	for i := range 3 {
@@ -140,7 +140,7 @@ func TestRegistryTimeDoesNotRunAheadUnderLoad(t *testing.T) {
 		must(t, r.Err)
 	}
 
-	if got := fx.store.LastEntryTime(); got != began+3 {
+	if got := fx.store.LastLogEntryTime(); got != began+3 {
 		t.Errorf("150 commands in 3 entries moved registry time by %d ms, want 3", got-began)
 	}
 }

@@ -81,7 +81,7 @@ func (n *network) move(p *person, from, to *fixture, known ...registry.Disclosur
 // reportArrival submits the new country's proof of the passport's arrival to the old country.
 func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	to.publish()
-	b, err := to.store.Log().SubjectBundle(n.t.Context(), merkle.RecordKey(string(p.id)))
+	b, err := to.store.Log().BuildSubjectBundle(n.t.Context(), merkle.RecordKey(string(p.id)))
 	must(n.t, err)
 	return from.submitAllPages(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
@@ -266,7 +266,7 @@ func TestMoveRefusesInvalidTransfers(t *testing.T) {
 	n.wantRefused(registry.Forbidden, "is moving", errorOf(fx.submitOp(fx.signTransfer(alice, "xc"))))
 
 	// A transfer can be undone until the recovery window ends.
-	fx.now = fx.store.LastEntryTime().Add(registry.DefaultRecoveryWindow) // the last millisecond of the window
+	fx.now = fx.store.LastLogEntryTime().Add(registry.DefaultRecoveryWindow) // the last millisecond of the window
 	fx.mustRecover(alice, firstKey, alice.head, alice.record())
 
 	// A policy with a longer window delays a pending move.
@@ -488,7 +488,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 // A verifier checks each move in a history. Alice's and Bob's passports have both moved from xa to xb, and xb has closed them for
 // a move to xc. Entries 0 to 3 of each history are the create operation, the transfer, the entry with which xa closed the
 // passport, and the arrival in xb.
-func TestVerifyRefusesForgedMove(t *testing.T) {
+func TestProofVerifierRejectsForgedMove(t *testing.T) {
 	n := newNetwork(t)
 	alice, bob := n.xa.createPassport(), n.xa.createPassport()
 	for _, p := range []*person{alice, bob} {

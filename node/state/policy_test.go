@@ -56,7 +56,7 @@ func TestEachPolicyMustBeAuthorisedByPreviousOne(t *testing.T) {
 }
 
 // A resubmitted policy is reported as a duplicate only if it is the policy in force and its signature is valid.
-func TestOnlyCurrentPolicyIsReportedAsDuplicate(t *testing.T) {
+func TestResubmittedPolicyIsDuplicateOnlyIfCurrent(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	signed := func(p registry.Policy) (text, forged []byte) {

@@ -227,7 +227,7 @@ func TestWritesSucceedAfterFastClockIsCorrected(t *testing.T) {
 	fx.now += hourMillis
 	d := fx.newStrand("purchases", o.id)
 	fx.createPassport()
-	ahead := fx.store.LastEntryTime()
+	ahead := fx.store.LastLogEntryTime()
 	fx.now = right
 	p := fx.createPassport(d)
 	fx.mustAccept(o, p.id, d.Digest)

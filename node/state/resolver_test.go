@@ -113,7 +113,7 @@ func (fx *fixture) serve(r *http.Request) (typ string, body []byte, err error) {
 
 	var b *proof.Bundle
 	if key, _ := hex.DecodeString(name); len(key) == 32 {
-		b, err = fx.store.Log().SubjectBundle(r.Context(), merkle.Key(key))
+		b, err = fx.store.Log().BuildSubjectBundle(r.Context(), merkle.Key(key))
 	} else {
 		version := registry.OpID(q.Get(wire.ParamVersion))
 		b, err = fx.bundle(registry.ID(name), proof.Query{From: from, PolicyFrom: policyFrom, Version: version})

@@ -104,7 +104,7 @@ func TestIrreversibleRemovalDeletesDisclosureImmediately(t *testing.T) {
 
 // A weaker key promotes itself to first rank, and then removes a disclosure. The promotion can still be undone, which would
 // restore a record that has the disclosure. The store must therefore keep the disclosure.
-func TestDisclosureIsRetainedWhileRemovalIsReversible(t *testing.T) {
+func TestDisclosureIsRetainedWhileKeyPromotionCanBeUndone(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)
@@ -209,7 +209,7 @@ func TestStrandStaysAcceptedAfterDisclosureIsResubmitted(t *testing.T) {
 }
 
 // A strand that is removed from the record and added again keeps its acceptance.
-func TestRestoredStrandKeepsAcceptance(t *testing.T) {
+func TestRemovedStrandKeepsAcceptanceWhenAddedAgain(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")
@@ -234,7 +234,7 @@ func TestRestoredStrandKeepsAcceptance(t *testing.T) {
 }
 
 // Resubmitting an already applied operation with an additional disclosure does not store that disclosure.
-func TestReplayedOperationStoresNothing(t *testing.T) {
+func TestDuplicateOperationDoesNotStoreExtraDisclosure(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	d := fx.newStrand("purchases", fx.createProvider("Vault").id)

@@ -57,7 +57,7 @@ func fill(t *testing.T, v reflect.Value, n *int) {
 
 // The stored rows must cover every field of package registry's state types. If a type gains a field that its row lacks, the
 // field's value is lost between two operations.
-func TestDatabaseRowsIncludeEveryStateField(t *testing.T) {
+func TestStoredRowsCoverEveryFieldOfRegistryTypes(t *testing.T) {
 	t.Parallel()
 	n := 0
 

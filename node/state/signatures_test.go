@@ -128,7 +128,7 @@ func TestBadSignatureIsToleratedBeforeClusterVersion8(t *testing.T) {
 
 // The command for an acceptance names a version of the provider's record, and the signature is verified with the key in that
 // version. This must work even if an earlier command in the same ApplyBatch call has just replaced the key.
-func TestAcceptanceIsVerifiedWithKeyFromSpecifiedVersion(t *testing.T) {
+func TestAcceptanceIsVerifiedWithKeyFromPinnedRecordVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	provider := fx.createProvider("Vault")

@@ -115,7 +115,7 @@ func fixedKey(name string) jws.PrivateKey {
 
 // A disclosure is resent while it is queued for the sweep. Its strand must come back still accepted, and with the same acceptance
 // count. If the count were lost, a log entry would repeat a sequence number, and a row would be overwritten.
-func TestStrandStaysAcceptedIfResubmittedBeforeCleanup(t *testing.T) {
+func TestStrandStaysAcceptedIfResubmittedBeforeSweep(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, MaxClusterVersion)
 	b.sendAgain()

@@ -132,7 +132,7 @@ func (c *historyChecker) loadTrust(ctx context.Context) error {
 		c.trust = c.trust.InZone(signers.Zone())
 	}
 
-	b, err := c.log.SubjectBundle(ctx, c.policyKey())
+	b, err := c.log.BuildSubjectBundle(ctx, c.policyKey())
 	if err != nil {
 		return err
 	}

@@ -50,7 +50,7 @@ func TestOnlyNewerRootZoneIsAppendedToLog(t *testing.T) {
 		}
 
 		// The checkpoint predates this proposal, so it proves the zone that was logged before.
-		b, err := fx.store.Log().SubjectBundle(t.Context(), merkle.ZoneKey())
+		b, err := fx.store.Log().BuildSubjectBundle(t.Context(), merkle.ZoneKey())
 		must(t, err)
 		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + fx.store.Log().CurrentPublication().Key))
 		must(t, err)

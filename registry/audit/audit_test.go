@@ -164,7 +164,7 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 
 	wrongRoot := rogue.Must(large.Prefix(small.Size, large))
 	wrongRoot.Root[0]++
-	wrongTimeline := large.SealWithProof()
+	wrongTimeline := large.ProvenSeal()
 	wrongTimeline.Seal.Epoch++
 
 	both := []string{small.Note, large.Note}
@@ -175,9 +175,9 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size, large))},
 		{Claim: Fork, Checkpoints: both, Prefix: rogue.Must(large.Prefix(small.Size-1, large))},
 		{Claim: Fork, Checkpoints: []string{small.Note, stranger.Note}},
-		{Claim: Shrink, Seals: []proof.Sealed{large.SealWithProof(), small.SealWithProof()}},
-		{Claim: Restart, Seals: []proof.Sealed{small.SealWithProof(), wrongTimeline}},
-		{Claim: Clock, Seals: []proof.Sealed{small.SealWithProof()}},
+		{Claim: Shrink, Seals: []proof.Sealed{large.ProvenSeal(), small.ProvenSeal()}},
+		{Claim: Restart, Seals: []proof.Sealed{small.ProvenSeal(), wrongTimeline}},
+		{Claim: Clock, Seals: []proof.Sealed{small.ProvenSeal()}},
 	} {
 		files = append(files, e.Line())
 	}

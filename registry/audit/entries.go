@@ -57,7 +57,7 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 // checkRecordLeaf checks a record's leaf against those rules that can be verified from leaves alone.
 func (c *Checker) checkRecordLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectState) error {
 	t := l.Type()
-	status := o.Status.Record()
+	status := o.Status.RecordPart()
 	orgStatus := o.Status.AccreditationPart()
 
 	switch {

@@ -179,7 +179,7 @@ func TestOnlyTemporaryErrorsAreRetried(t *testing.T) {
 	}
 }
 
-func TestRefusedConnectionIsUnavailable(t *testing.T) {
+func TestRefusedConnectionReturnsUnavailableError(t *testing.T) {
 	t.Parallel()
 	base := "http://" + testkit.FreeAddress(t) // the address is reserved, so no other server listens there
 	c, err := New(base, Options{})
@@ -339,7 +339,7 @@ func TestLargeBatchIsSplitIntoSeveralRequests(t *testing.T) {
 	}
 }
 
-func TestTruncatedBatchResponseIsUnavailable(t *testing.T) {
+func TestTruncatedBatchResponseReturnsUnavailableError(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, `{"status":201,"op":"a"}`+"\n")

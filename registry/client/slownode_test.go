@@ -27,7 +27,7 @@ func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
 
 // Each case sets how three nodes behave, calls every client method twice, and measures the calls on a fake clock. The client
 // tries the next node after 2 seconds without a response.
-func TestClientTriesNextNodeAfterTwoSilentSeconds(t *testing.T) {
+func TestClientTriesNextNodeAfterTwoSecondStall(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 

@@ -12,7 +12,7 @@ import (
 
 // A witness need not serve its latest checkpoint. If the witness serves none, Latest returns no checkpoint and no error. Latest
 // returns an error only for a status that means a temporary failure.
-func TestWitnessNeedNotServeItsCheckpoint(t *testing.T) {
+func TestLatestReturnsEmptyIfWitnessServesNoCheckpoint(t *testing.T) {
 	t.Parallel()
 	cases := map[int]error{
 		200: nil,

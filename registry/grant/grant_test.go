@@ -39,7 +39,7 @@ func validFacts() *grant.Facts {
 
 // The test adds faults cumulatively, from the lowest-priority reason to the highest. Each new fault must take precedence over all
 // earlier ones.
-func TestRefusalHasMostImportantReason(t *testing.T) {
+func TestCheckReturnsHighestPriorityReason(t *testing.T) {
 	g := exampleGrant()
 	f := validFacts()
 	unproved := func(r grant.Reason) *grant.Error { return grant.Errorf(r, "no proof") }

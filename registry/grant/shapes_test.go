@@ -42,7 +42,7 @@ func TestParseValidatesShapesAndStartMonth(t *testing.T) {
 
 // A grant's Since may be later than requested, but not earlier; an empty Since means no limit. The grant must have exactly the
 // requested shapes, in any order.
-func TestGrantMustRespectRequestedDataFilters(t *testing.T) {
+func TestGrantMustRespectRequestedShapesAndStartMonth(t *testing.T) {
 	ask := exampleRequest().Ask
 	ask.Shapes = []string{"purchase", "name"}
 	cases := []struct {

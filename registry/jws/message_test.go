@@ -260,7 +260,7 @@ func TestChangingAnyCharacterInvalidatesMessage(t *testing.T) {
 }
 
 // FromParts returns no error. If the header is invalid (here it lacks kid and typ), the message fails Verify instead.
-func TestAssembledMessageWithBadHeaderDoesNotVerify(t *testing.T) {
+func TestMessageFromPartsWithBadHeaderDoesNotVerify(t *testing.T) {
 	t.Parallel()
 	key, m := signedMessage(t, Ed25519)
 	_, payload, sig := m.Parts()

@@ -28,9 +28,9 @@ const (
 	orgBits    SubjectStatus = 0xf0
 )
 
-// Record returns the record's part of the status: Active, Deactivated, Erased, Moved, or 0. The result is meaningless for a
+// RecordPart returns the record's part of the status: Active, Deactivated, Erased, Moved, or 0. The result is meaningless for a
 // subject that is not a record.
-func (s SubjectStatus) Record() SubjectStatus { return s & recordBits }
+func (s SubjectStatus) RecordPart() SubjectStatus { return s & recordBits }
 
 // AccreditationPart returns the accreditation part of the status: one of the Org values, or 0. The result is meaningless for a
 // subject that is not a record.

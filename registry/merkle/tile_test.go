@@ -7,7 +7,7 @@ import (
 
 // Tile paths follow C2SP tlog-tiles. The index is written in groups of three digits, and ".p/N" marks a partial tile of N
 // hashes.
-func TestParseTileAcceptsOnlyCanonicalPaths(t *testing.T) {
+func TestParseTilePathAcceptsOnlyCanonicalPaths(t *testing.T) {
 	t.Parallel()
 
 	// A Tile is {level, index, width}.
@@ -76,7 +76,7 @@ func TestTileExistsOnlyIfLogContainsAllItsHashes(t *testing.T) {
 }
 
 // ParseEntryBundle reads back what AppendToEntryBundle wrote, and refuses empty, truncated, oversized or corrupt input.
-func TestParseEntriesAcceptsOnlyWellFormedInput(t *testing.T) {
+func TestParseEntryBundleAcceptsOnlyWellFormedInput(t *testing.T) {
 	t.Parallel()
 	leaves := exampleLeaves(t)
 	var bundle []byte

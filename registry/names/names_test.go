@@ -6,7 +6,7 @@ import (
 )
 
 // CheckNotDeceptive accepts ordinary organisation names in many scripts. The names are real or realistic.
-func TestCheckAcceptsRealNames(t *testing.T) {
+func TestCheckNotDeceptiveAcceptsRealNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{
 		"Société Générale", "Łódź Bank", "M&S", "O'Neill", "O’Neill & Söhne GmbH", "7-Eleven", "3M", "E*TRADE",
@@ -109,7 +109,7 @@ func TestDeceptiveNamesAreRefused(t *testing.T) {
 
 // Free text may contain symbols and mixed scripts, but no invisible, control or private-use characters. The table maps each text
 // to whether it is valid.
-func TestCheckTextRefusesInvisibleCharacters(t *testing.T) {
+func TestCheckVisibleTextRejectsInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	cases := map[string]bool{
 		"":                            true,

@@ -111,7 +111,7 @@ func (s *Subject) full() *Subject {
 
 // Status returns a record's status, or "" if the record never existed. The result is meaningless for other kinds of subject.
 func (s *Subject) Status() registry.Status {
-	switch s.Opening.Status.Record() {
+	switch s.Opening.Status.RecordPart() {
 	case merkle.Active:
 		return registry.Active
 	case merkle.Deactivated:

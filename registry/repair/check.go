@@ -31,7 +31,7 @@ func LacksHistory(record *proof.Subject) bool {
 // RepairsNeededFor compares the mark with the record's current state, and returns what must still be signed again. The argument "record"
 // must have been proved in a later timeline of the same country. LacksHistory(record) must be false.
 func (m Mark) RepairsNeededFor(record *proof.Subject) NeededRepairs {
-	was := m.Status.Record()
+	was := m.Status.RecordPart()
 	switch {
 	case record.Extends(m.Opening):
 		return NeededRepairs{}
@@ -59,7 +59,7 @@ func (m Mark) RepairsNeededFor(record *proof.Subject) NeededRepairs {
 // entries for a deactivation and an erasure. The erasure's signer cannot be checked, because the entries are gone.
 func (m Mark) checkErased(record *proof.Subject) NeededRepairs {
 	const deactivateAndErase = 2
-	ended := m.Status.Record() == merkle.Erased || m.Status.Record() == merkle.Deactivated
+	ended := m.Status.RecordPart() == merkle.Erased || m.Status.RecordPart() == merkle.Deactivated
 	if ended || record.Opening.Count >= m.Count+deactivateAndErase {
 		return NeededRepairs{}
 	}
@@ -69,7 +69,7 @@ func (m Mark) checkErased(record *proof.Subject) NeededRepairs {
 // checkCount is the fallback when no history is available. It compares only the entry count and the status.
 func (m Mark) checkCount(record *proof.Subject) (n NeededRepairs) {
 	switch {
-	case m.Status.Record() == merkle.Deactivated && record.Status() == registry.Active:
+	case m.Status.RecordPart() == merkle.Deactivated && record.Status() == registry.Active:
 		n.Owner = "its owner must deactivate it again"
 	case record.Opening.Count < m.Count:
 		n.Owner = m.fewer(record)
@@ -153,7 +153,7 @@ func (m Mark) byOwner(op *registry.Operation, base *registry.Record) bool {
 // act.
 func (m Mark) lostEnd() registry.Act {
 	switch {
-	case m.Status.Record() == merkle.Deactivated:
+	case m.Status.RecordPart() == merkle.Deactivated:
 		return registry.Deactivate
 	case m.operation.Leaving:
 		return registry.Transfer

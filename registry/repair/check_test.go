@@ -101,14 +101,14 @@ func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
 	}
 }
 
-func TestParseRejectsDamagedInput(t *testing.T) {
+func TestParseMarkRejectsDamagedInput(t *testing.T) {
 	stored := MarkOf(proveProvider(t, rogue.New())).Bytes()
 	for i := range stored {
 		flipped := slices.Clone(stored)
 		flipped[i] ^= 1
 		for name, damaged := range map[string][]byte{"flipped": flipped, "truncated": stored[:i]} {
 			if _, err := ParseMark(damaged); !errors.Is(err, ErrDamagedMark) {
-				t.Errorf("%s at byte %d: got %v, want ErrDamaged", name, i, err)
+				t.Errorf("%s at byte %d: got %v, want ErrDamagedMark", name, i, err)
 			}
 		}
 	}

@@ -121,7 +121,7 @@ func TestEachShapeIsValidAndDocumented(t *testing.T) {
 }
 
 // Lines reports an overlong or undecodable line and continues, but stops at a read error.
-func TestReaderSkipsBadLinesButStopsAtReadError(t *testing.T) {
+func TestLinesContinuesAfterBadLineButStopsAtReadError(t *testing.T) {
 	// The function padded returns a valid record of n bytes, followed by a line ending.
 	padded := func(n int) string {
 		const begin = `{"id":"a","endTime":"2026-03-14","name":"x","pad":"`

@@ -139,7 +139,7 @@ func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 		return false
 	}
 	opening, err := openingOf(home)
-	if err != nil || opening.Status.Record() != merkle.Erased {
+	if err != nil || opening.Status.RecordPart() != merkle.Erased {
 		return false
 	}
 

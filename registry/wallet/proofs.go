@@ -258,10 +258,10 @@ func Compare(savedProof, newProof *proof.Bundle) error {
 			"either the registry has lost data, or it hides a change", id, now.Count, before.Count)
 	case now == before:
 		return nil
-	case before.Status.Record() == merkle.Erased:
+	case before.Status.RecordPart() == merkle.Erased:
 		return registry.Errorf(registry.Unverifiable, "%s was proved to be erased, which is final, "+
 			"but the registry now shows other entries for it", id)
-	case now.Status.Record() == merkle.Erased:
+	case now.Status.RecordPart() == merkle.Erased:
 		return nil
 	}
 

@@ -74,9 +74,9 @@ func (inv *StrandInventory) EffectsOfUndoneOperation(operationSeq uint64) Operat
 	return e
 }
 
-// DescribeEffectsForPublic describes an operation's effects for a reader who does not own the record. It names no strand, and writes
-// countries in upper case, as web pages do.
-func DescribeEffectsForPublic(history *registry.Replay, operationSeq uint64) []string {
+// DescribeEffectsForNonOwner describes an operation's effects for a reader who does not own the record. It names no strand, and
+// writes countries in upper case, as web pages do.
+func DescribeEffectsForNonOwner(history *registry.Replay, operationSeq uint64) []string {
 	e := (&StrandInventory{History: history, upperCase: true}).EffectsOf(operationSeq)
 	for i := range e {
 		switch e[i].Text {

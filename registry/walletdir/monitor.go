@@ -32,9 +32,9 @@ type HolderNotice struct {
 	about []string // the deduplication key: operation IDs, or the kind of a failure
 }
 
-// NoticeOfChanges describes the changes that were made without this wallet, and how long they can be undone. inventory is nil after an
-// erasure. The function "advice" returns the notice's last lines, which tell the holder what to do about the changes.
-func NoticeOfChanges(id registry.ID, news wallet.News, inventory *StrandInventory, now time.Time,
+// NewChangeNotice describes the changes that were made without this wallet, and how long they can be undone. inventory is nil
+// after an erasure. The function "advice" returns the notice's last lines, which tell the holder what to do about the changes.
+func NewChangeNotice(id registry.ID, news wallet.News, inventory *StrandInventory, now time.Time,
 	advice func(ops []string) []string) HolderNotice {
 	n := HolderNotice{Event: EventChanged, Subject: "Your data passport was changed"}
 	if news.Erasure {

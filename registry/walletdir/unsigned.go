@@ -128,7 +128,7 @@ func (u UnsignedChange) Sign(rotationKey jws.Signer, sendTime time.Time) (*regis
 // draftAt returns the draft after setting its key retirement times to the signing time. The original times date from when the
 // draft was prepared. Keeping them would backdate the retirements, and a backdated retirement declares the key stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
-	if !OperationRetiresKey(u.Draft.Content) {
+	if !RetiresKeyAtIssueTime(u.Draft.Content) {
 		return u.Draft
 	}
 
@@ -142,9 +142,9 @@ func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	return &d
 }
 
-// OperationRetiresKey reports whether an organisation's operation retires a key at the operation's iat. A registry rejects such an
-// operation until that time has come.
-func OperationRetiresKey(op registry.Content) bool {
+// RetiresKeyAtIssueTime reports whether an organisation's operation retires a key at the operation's iat. A registry rejects such
+// an operation until that time has come.
+func RetiresKeyAtIssueTime(op registry.Content) bool {
 	if op.Record == nil || op.Record.Kind != registry.Organisation {
 		return false
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// TestBodiesRoundTripAsJSON compares the bodies with the examples in registry/DESIGN.md, and checks that they decode to the
+// TestHTTPBodiesRoundTripAsJSON compares the bodies with the examples in registry/DESIGN.md, and checks that they decode to the
 // same values.
-func TestBodiesRoundTripAsJSON(t *testing.T) {
+func TestHTTPBodiesRoundTripAsJSON(t *testing.T) {
 	t.Parallel()
 	at := wire.Time(registry.MillisOf(time.Date(2026, 11, 21, 12, 0, 0, 7e6, time.UTC)))
 	seq, position, index := uint64(0), uint64(17), uint64(42)

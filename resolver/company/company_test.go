@@ -151,7 +151,7 @@ func TestTokenIsNotRequestedFromUnverifiedProvider(t *testing.T) {
 
 	// Another provider has registered this gate's URL.
 	s.AdvanceClock(time.Second) // two identical records from the same second would get the same identifier
-	g.Aud = s.Provider(s.vault.URL).ID
+	g.Aud = s.NewProvider(s.vault.URL).ID
 	s.wantReason(vault.WrongGate, errOf(s.accept(&g)))
 
 	// The grant names an organisation that is not a provider.
@@ -182,7 +182,7 @@ func TestDefaultTransportRejectsLoopbackGate(t *testing.T) {
 	}))
 	defer server.Close()
 	g := *s.alice.GiveGrant(s.vault, s.approval())
-	g.Aud = s.Provider(server.URL + "/").ID
+	g.Aud = s.NewProvider(server.URL + "/").ID
 	if err := errOf(s.accept(&g)); !errors.Is(err, vault.Unreachable) || !strings.Contains(err.Error(), "prohibited") {
 		t.Errorf("default transport: got %v, want a prohibited address", err)
 	}

@@ -93,7 +93,7 @@ var allMonths company.Months
 func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	s := newScene(t)
 	shop := s.grantAccess(s.shop, nil)
-	reader := s.grantAccess(s.Company(nil), nil)
+	reader := s.grantAccess(s.NewCompany(nil), nil)
 	s.put("2026-02.amazon.ndjson", purchase("hers", "2026-02"))
 	receipts := rogue.Must(shop.AppendRecords(t.Context(), "purchase",
 		purchase("b", "2026-03"), purchase("a", "2026-02"), purchase("c", "2026-03")))
@@ -104,7 +104,7 @@ func TestRecordSignaturesSurviveVaultMove(t *testing.T) {
 	}
 
 	// Alice copies her files to another vault, and moves both grants there.
-	other := s.Vault(nil)
+	other := s.NewVault(nil)
 	path := s.addStrand(s.alice, other)
 	for _, item := range rogue.Must(s.alice.SessionAt(s.vault).Files(t.Context(), s.path)) {
 		s.noError(s.alice.SessionAt(other).Put(t.Context(), path, item.Name, upload(string(s.download(item.Name)))))
@@ -176,7 +176,7 @@ func TestReadingAllRecordsCountsAsOneAccess(t *testing.T) {
 	s.wantRecords(a, company.Months{To: "2025-12"}, grant.OutsideGrant)
 
 	// If a grant names no shapes and no first month, the company can read all months, but cannot append records.
-	whole := s.grantAccess(s.Company(nil), func(c *grant.Content) {
+	whole := s.grantAccess(s.NewCompany(nil), func(c *grant.Content) {
 		c.Shapes = nil
 		c.Since = ""
 	})
@@ -279,7 +279,7 @@ func TestCopiedOrAlteredRecordFilesAreDetected(t *testing.T) {
 func TestRecordSignatureDependsOnSignerStatus(t *testing.T) {
 	s := newScene(t)
 	s.noError(errOf(s.grantAccess(s.shop, nil).AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"), purchase("b", "2026-02"))))
-	other := s.Company(nil)
+	other := s.NewCompany(nil)
 	wantSignature := func(signature string) {
 		t.Helper()
 		s.AdvanceClock(time.Second) // gives the next grant a new ID, and so a new Access with an empty cache

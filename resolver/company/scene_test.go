@@ -49,7 +49,7 @@ func defaultAsk() grant.Ask {
 
 // sceneIn registers the vault, the shop and Alice. The shop is accredited for grants of at most 100 days.
 func sceneIn(w *gatetest.World) *scene {
-	s := &scene{World: w, vault: w.Vault(nil), shop: w.Company(&registry.Bounds{Life: 100}), alice: w.NewPassport()}
+	s := &scene{World: w, vault: w.NewVault(nil), shop: w.NewCompany(&registry.Bounds{Life: 100}), alice: w.NewPassport()}
 	s.path = s.addStrand(s.alice, s.vault)
 	return s
 }

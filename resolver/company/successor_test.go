@@ -30,7 +30,7 @@ func TestSuccessorGrantIsUsedAfterVaultMove(t *testing.T) {
 	poster := rogue.Must(s.company.Resume(t.Context(), first))
 
 	// Alice renews the grant, and then moves it to another vault.
-	other := s.Vault(nil)
+	other := s.NewVault(nil)
 	path := s.addStrand(s.alice, other)
 	renewed := s.replace(first, s.vault, s.vault, s.path)
 	last := s.replace(renewed, s.vault, other, path)
@@ -88,7 +88,7 @@ func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 	s := newScene(t)
 	old := s.newAccess().Grant()
 	s.AdvanceClock(time.Second) // so that the second passport and vault get different IDs
-	other := s.Vault(nil)
+	other := s.NewVault(nil)
 	mallory := s.NewPassport()
 	alicePath := s.addStrand(s.alice, other)
 	malloryPath := s.addStrand(mallory, other)
@@ -134,7 +134,7 @@ func TestInactiveProviderCanStillPointToSuccessorGrant(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			s := newScene(t)
 			old := s.newAccess().Grant()
-			other := s.Vault(nil)
+			other := s.NewVault(nil)
 			path := s.addStrand(s.alice, other)
 			atOldVault := s.alice.SessionAt(s.vault)
 			end(s.vault)

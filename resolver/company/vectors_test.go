@@ -110,7 +110,7 @@ func (v vector) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-func TestVectors(t *testing.T) {
+func TestCompanyMatchesSharedTestVectors(t *testing.T) {
 	t.Parallel()
 	var file vectorFile
 	text := rogue.Must(os.ReadFile("testdata/vectors.json"))

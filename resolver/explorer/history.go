@@ -61,7 +61,7 @@ func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string)
 
 	h.Earlier = end - min(end, perPage)
 	for seq := h.Earlier; seq < end; seq++ {
-		h.Operations = append(h.Operations, operation{replay.Operation(seq), walletdir.DescribeEffectsForPublic(replay, seq), decisions[seq]})
+		h.Operations = append(h.Operations, operation{replay.Operation(seq), walletdir.DescribeEffectsForNonOwner(replay, seq), decisions[seq]})
 	}
 	slices.Reverse(h.Operations)
 	return h, nil

@@ -37,7 +37,7 @@ func setOne([]byte) []byte { return []byte{1} }
 
 // A sweep deletes the cached responses that exceed a given age. It keeps the store's other kinds of data, which are on other
 // shelves. A store on a full disk can be read, but not written.
-func TestSweepDeletesOnlyExpiredAnswers(t *testing.T) {
+func TestSweepDeletesOnlyExpiredResponses(t *testing.T) {
 	t.Parallel()
 	dir, now := t.TempDir(), time.Now()
 	open := func(reserve uint64) *store {

@@ -43,7 +43,7 @@ func read(path string, nodes NodeURLsFunc) (c content, _ error) {
 		return content{signers: new(proof.Trust)}, nil
 	}
 
-	text, err := input.TrustFile(path)
+	text, err := input.ReadTrustFile(path)
 	if err != nil {
 		return c, err
 	}

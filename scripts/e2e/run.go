@@ -71,8 +71,8 @@ func StartDcannServer(t *testing.T, dir string, env []string, args ...string) st
 	return url
 }
 
-// StartNode starts a single development node, and returns its base URL and data directory.
-func StartNode(t *testing.T) (url, dataDir string) {
+// StartDevNode starts a single development node, and returns its base URL and data directory.
+func StartDevNode(t *testing.T) (url, dataDir string) {
 	t.Helper()
 	dataDir = filepath.Join(t.TempDir(), "d")
 	return StartDcannServer(t, "", nil, "serve", "--dev", "--country", "xz", "--data", dataDir, "--http", "127.0.0.1:0", "--admin", "off"), dataDir

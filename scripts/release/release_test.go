@@ -139,7 +139,7 @@ func TestImporterRunsFromItsTarball(t *testing.T) {
 
 // Links 4 and 5 lead to files that are not packaged, so they are rewritten to the repository. The others stay as they
 // are.
-func TestLinksOutsideManualPointToRepository(t *testing.T) {
+func TestLinksToUnpackagedFilesPointToRepository(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abc"}
 	if err := os.CopyFS(r.source(), fstest.MapFS{
 		"README.md":              {},

@@ -50,10 +50,10 @@ func loadVectors(t testing.TB) (v vectors, _ *Table) {
 
 // The table counts a coalition's members by age, by income, and by the value on which they are ranked. Each group's distribution
 // and ranks must equal those in testdata/vectors.json.
-func TestVectors(t *testing.T) {
+func TestResultsMatchSharedTestVectors(t *testing.T) {
 	v, table := loadVectors(t)
 	for _, g := range v.Groups {
-		d := table.HistogramForGroup(g.Group)
+		d := table.DistributionForGroup(g.Group)
 		g.Distribution.rows = d.rows
 		if !reflect.DeepEqual(d, g.Distribution) {
 			t.Errorf("%v: got %+v, want %+v", g.Group, d, g.Distribution)
@@ -241,7 +241,7 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 		}
 
 		// Of every 25 members, 8 are below range 2 and 10 are in it. The true ranks in that range are therefore 32% to 72%.
-		if r := table.HistogramForGroup(nil).PercentileRank(2); r == nil || r.Low > 32 || r.High < 72 {
+		if r := table.DistributionForGroup(nil).PercentileRank(2); r == nil || r.Low > 32 || r.High < 72 {
 			misses++
 		}
 	}

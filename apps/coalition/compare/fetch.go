@@ -41,7 +41,7 @@ func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registr
 	var refusal error = registry.Errorf(registry.NotFound, "%s is not a coalition that offers comparisons among its members",
 		coalition.Record.Name)
 	for _, line := range grant.CheckOffers(file, id, coalition, now) {
-		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URL(domain, PathQuestions) {
+		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URLOnDomain(domain, PathQuestions) {
 			continue
 		}
 		refusal = line.Err
@@ -83,7 +83,7 @@ func (c *CoalitionClient) FetchTable(ctx context.Context) (*Table, error) {
 func (c *CoalitionClient) get(ctx context.Context, path string, most int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, offers.FetchTimeout)
 	defer cancel()
-	return offers.DownloadFile(ctx, c.transport, URL(c.Party.Record.Domain, path), most)
+	return offers.DownloadFile(ctx, c.transport, URLOnDomain(c.Party.Record.Domain, path), most)
 }
 
 // IsGrantEligible reports whether g accepts the coalition's current offer and has no expired identity links.

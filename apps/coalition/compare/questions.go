@@ -203,8 +203,8 @@ func (q *Questions) PeriodAt(t time.Time) CalendarPeriod {
 	return CalendarPeriod{name, start, start.AddDate(0, months, 0)}
 }
 
-// URL returns the address of a path on an accredited domain.
-func URL(domain, path string) string {
+// URLOnDomain returns the address of a path on an accredited domain.
+func URLOnDomain(domain, path string) string {
 	return strings.TrimSuffix(grant.OffersURL(domain), grant.PathOffers) + path
 }
 

@@ -21,8 +21,8 @@ type Distribution struct {
 	rows int // number of table cells summed into each count
 }
 
-// HistogramForGroup sums the table's cells for group g.
-func (t *Table) HistogramForGroup(g GroupFilter) Distribution {
+// DistributionForGroup sums the table's cells for group g.
+func (t *Table) DistributionForGroup(g GroupFilter) Distribution {
 	d := Distribution{Counts: make([]int64, len(t.Edges))}
 	by := t.Names()[:len(t.By)]
 rows:

@@ -170,7 +170,7 @@ func TestApplicationIsLimitedToItsScopes(t *testing.T) {
 func TestStrandIsReadableAfterMovingToAnotherVault(t *testing.T) {
 	s := newFixture(t)
 	h := s.newBuyer(s.vault)
-	to := s.Vault(unlimited)
+	to := s.NewVault(unlimited)
 	s.get(h.apiPath+"/records/purchase").expect(200, `"id":"a"`)
 
 	// The holder moves the strand to another vault.

@@ -74,7 +74,7 @@ func BenchmarkExport(b *testing.B) {
 	s := newFixture(b)
 	byVault := map[*gatetest.Vault][]*holder{}
 	for range *nVaults {
-		v := s.Vault(unlimited)
+		v := s.NewVault(unlimited)
 		for range testkit.BenchmarkProblemSize(*nCustomers, 4) / *nVaults {
 			h := s.newHolder(v, withShapes)
 			session := h.SessionAt(v)

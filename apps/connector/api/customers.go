@@ -91,7 +91,7 @@ func listCustomers(c *call) error {
 			"expected the value of the field 'next' from the previous page")
 	}
 
-	some, err := c.Store.List(c.ctx(), c.application.ID, registry.ID(after), limit+1)
+	some, err := c.Store.ListCustomers(c.ctx(), c.application.ID, registry.ID(after), limit+1)
 	if err != nil {
 		return err
 	}

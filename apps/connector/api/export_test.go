@@ -36,7 +36,7 @@ func (s *fixture) exportTo(name string) export.Config {
 // has two purchases and one invalid line. Bob gets 600 more purchases, so the CSV has 2 + 602 + 2 rows and a header.
 func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 	s := newFixture(t)
-	other := s.Vault(unlimited)
+	other := s.NewVault(unlimited)
 	alice := s.newBuyer(s.vault)
 	bob := s.newBuyer(s.vault)
 	revoked := s.newBuyer(s.vault)
@@ -131,7 +131,7 @@ func TestExportResumesWithoutDuplicatesOrGaps(t *testing.T) {
 func TestExportResumesOnlyItsOwnUnfinishedFile(t *testing.T) {
 	s := newFixture(t)
 	s.newBuyer(s.vault)
-	down := s.Vault(unlimited)
+	down := s.NewVault(unlimited)
 	s.newBuyer(down)
 	down.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) }))
 	config := s.exportTo("all.ndjson")

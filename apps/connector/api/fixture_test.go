@@ -80,8 +80,8 @@ func newFixture(t testing.TB) *fixture {
 func newFixtureIn(w *gatetest.World) *fixture {
 	t := w.T
 	s := &fixture{TB: t, World: w, contract: contract.ReadOpenAPISpec(t, "openapi.yaml", template)}
-	s.vault = s.Vault(unlimited)
-	s.shop = s.Company(nil)
+	s.vault = s.NewVault(unlimited)
+	s.shop = s.NewCompany(nil)
 	s.rows = rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { s.rows.Close() })
 	s.start()

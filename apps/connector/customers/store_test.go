@@ -63,14 +63,14 @@ func TestOpenRejectsForeignNewerOrDamagedStore(t *testing.T) {
 
 func TestApplicationSeesOnlyItsOwnCustomers(t *testing.T) {
 	s, _ := newStore(t)
-	if got := rogue.Must(s.List(t.Context(), "shop", did(1), 1)); len(got) != 1 || got[0].Passport != did(2) {
+	if got := rogue.Must(s.ListCustomers(t.Context(), "shop", did(1), 1)); len(got) != 1 || got[0].Passport != did(2) {
 		t.Errorf("the second page is %v, want only the second customer", got)
 	}
 	if _, err := s.Customer(t.Context(), "shop-2", did(1)); !errors.Is(err, customers.ErrNotFound) {
 		t.Errorf("Customer of another application: got %v, want ErrNotFound", err)
 	}
-	if got := rogue.Must(s.List(t.Context(), "shop-2", "", 9)); len(got) > 0 {
-		t.Errorf("List of another application: got %v, want none", got)
+	if got := rogue.Must(s.ListCustomers(t.Context(), "shop-2", "", 9)); len(got) > 0 {
+		t.Errorf("ListCustomers of another application: got %v, want none", got)
 	}
 	if got := rogue.Must(s.ListEvents(t.Context(), "shop-2", "", 9)); len(got) > 0 {
 		t.Errorf("Events of another application: got %v, want none", got)
@@ -124,7 +124,7 @@ func TestFeedPageIsAppliedOnlyIfVaultMatches(t *testing.T) {
 	}
 }
 
-func TestWebhookIsQueuedForApplicationOfAnotherConnector(t *testing.T) {
+func TestWebhookIsQueuedForAppMissingFromLocalSettings(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))

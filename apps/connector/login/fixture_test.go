@@ -86,7 +86,7 @@ func newFixture(t *testing.T) *fixture {
 func newFixtureWithoutKeys(t *testing.T) *fixture {
 	t.Parallel()
 	w := gatetest.New(t)
-	s := &fixture{T: t, World: w, began: time.Now(), vault: w.Vault(nil), shop: w.Company(nil), alice: w.NewPassport()}
+	s := &fixture{T: t, World: w, began: time.Now(), vault: w.NewVault(nil), shop: w.NewCompany(nil), alice: w.NewPassport()}
 	for _, name := range []string{"name", "email", "address"} {
 		sh, _ := shape.Find(name)
 		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, sh.Class)

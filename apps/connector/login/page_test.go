@@ -54,7 +54,7 @@ func TestLoginPagesEscapeCompanyName(t *testing.T) {
 
 var linkTarget = regexp.MustCompile(`<a href="([^"]*)"`)
 
-func TestErrorPageHasLinkOnlyToRegisteredDomain(t *testing.T) {
+func TestErrorPageLinksOnlyToAccreditedDomain(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	b.header.Set("Referer", "https://other.example/")

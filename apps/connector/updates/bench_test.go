@@ -40,7 +40,7 @@ func revocations(b *testing.B, others int) {
 	s := newFixtureIn(gatetest.New(b))
 	vaults := []*gatetest.Vault{s.vault}
 	for len(vaults) < 10 {
-		vaults = append(vaults, s.Vault(nil))
+		vaults = append(vaults, s.NewVault(nil))
 	}
 
 	s.listen()

@@ -27,7 +27,7 @@ func TestGrantExpiryIsPostponedWhileVaultIsDown(t *testing.T) {
 		s.AdvanceClock(89 * day)
 		next := renewed.GiveGrant(s.vault, renewed.grant.Successor(s.Now()))
 		rogue.Must(renewed.SessionAt(s.vault).Replace(s.Context(), renewed.grant.Name, next))
-		lost := s.newHolder(s.Vault(nil), func(c *grant.Content) { c.Exp = c.Iat + 86400 })
+		lost := s.newHolder(s.NewVault(nil), func(c *grant.Content) { c.Exp = c.Iat + 86400 })
 		s.admit("shop", lost)
 		takeDown(s.vault)
 		takeDown(lost.vault)
@@ -95,11 +95,11 @@ func TestWrongConnectorClockDoesNotExpireGrant(t *testing.T) {
 	})
 }
 
-func TestRevocationIsReportedEvenIfBackupLacksGrant(t *testing.T) {
+func TestRevocationIsReportedAfterGateRestoreLosesGrant(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		journal := filepath.Join(t.TempDir(), "revocations")
-		v := s.Vault(func(c *gate.Config) { c.Revocations = journal })
+		v := s.NewVault(func(c *gate.Config) { c.Revocations = journal })
 		var backup bytes.Buffer
 		rogue.Must(0, v.Gate.WriteBackup(s.Context(), &backup, true))
 		h := s.newCustomer(v)

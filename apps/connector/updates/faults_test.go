@@ -36,7 +36,7 @@ func TestNoticesFromNonProvidersAreIgnored(t *testing.T) {
 			}
 		}
 
-		suspended := s.Vault(nil)
+		suspended := s.NewVault(nil)
 		suspended.PublishAccreditation(registry.OrgSuspended, 1)
 
 		// A notice that names a passport, a company, a suspended provider or an unknown identifier gets a 202, but nothing is
@@ -64,7 +64,7 @@ func TestNoticeCannotTriggerConnectionToPrivateAddress(t *testing.T) {
 	private.StartTLS()
 	defer private.Close()
 
-	s.notify(s.Provider(private.URL + "/").ID)
+	s.notify(s.NewProvider(private.URL + "/").ID)
 	testkit.Eventually(t, "the fetch fails", func() bool { return s.updater.Stats().FetchFailures > 0 })
 	if reached.Load() {
 		t.Error("the connector has connected to a private address")
@@ -132,7 +132,7 @@ func TestPollingDetectsRevocationWithOneRequest(t *testing.T) {
 func TestHangingVaultDoesNotDelayOthers(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		slow, other := s.Vault(nil), s.Vault(nil)
+		slow, other := s.NewVault(nil), s.NewVault(nil)
 		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
 		var leaving []*holder
 		for range 9 { // more jobs than a lane runs concurrently
@@ -272,7 +272,7 @@ func TestRepeatedCrashesDoNotLoseEvents(t *testing.T) {
 		revoked, moved := s.newCustomer(s.vault), s.newCustomer(s.vault)
 		s.stop()
 		s.revoke(revoked)
-		moved = s.replace(moved, s.Vault(nil))
+		moved = s.replace(moved, s.NewVault(nil))
 		accepted := s.acceptOffer(s.vault)
 
 		// Restart the connector after each commit, until all five events are stored and delivered.

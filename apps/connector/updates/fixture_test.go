@@ -78,8 +78,8 @@ func newStoppedFixture(t *testing.T) *fixture {
 func newFixtureIn(w *gatetest.World) *fixture {
 	t := w.T
 	s := &fixture{TB: t, World: w, poll: time.Hour, feed: make(chan http.HandlerFunc)}
-	s.vault = s.Vault(nil)
-	s.shop = s.Company(nil)
+	s.vault = s.NewVault(nil)
+	s.shop = s.NewCompany(nil)
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
 

@@ -89,7 +89,7 @@ func TestLoginAndReceiptsMayArriveInAnyOrder(t *testing.T) {
 func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		second, third := s.Vault(nil), s.Vault(nil)
+		second, third := s.NewVault(nil), s.NewVault(nil)
 		h := s.replace(s.newCustomer(s.vault), second)
 		s.notify(s.vault.ID)
 		s.notify(second.ID)
@@ -112,7 +112,7 @@ func TestSuccessorGrantKeepsPermissionID(t *testing.T) {
 func TestSuccessorGrantIsValidatedWithoutOldVault(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		dead, unknown := s.Vault(nil), s.Vault(nil)
+		dead, unknown := s.NewVault(nil), s.NewVault(nil)
 		plain := s.newCustomer(dead)
 		revoked := s.newCustomer(dead)
 		widened := s.newCustomer(dead)
@@ -142,10 +142,10 @@ func TestSuccessorGrantIsValidatedWithoutOldVault(t *testing.T) {
 	})
 }
 
-func TestGrantIsRevokedWithItsUnseenSuccessor(t *testing.T) {
+func TestRevokingUnfetchedSuccessorRevokesOriginalGrant(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
-		dead, next := s.Vault(nil), s.Vault(nil)
+		dead, next := s.NewVault(nil), s.NewVault(nil)
 		plain := s.newCustomer(dead)
 		renewed := s.newCustomer(dead)
 		copied := s.newCustomer(s.vault)
@@ -188,7 +188,7 @@ func TestSuccessorOfRevokedGrantGetsNewPermissionID(t *testing.T) {
 		old := s.newCustomer(s.vault)
 		s.revoke(old)
 		s.drain(s.vault)
-		h := s.admit("shop", s.move(old, s.Vault(nil)))
+		h := s.admit("shop", s.move(old, s.NewVault(nil)))
 		s.expectEvents(h, "granted", "revoked", "granted")
 		if h.permission == old.permission {
 			t.Error("the revoked permission lives again")
@@ -398,7 +398,7 @@ func TestStoreAndLogContainNoPersonalData(t *testing.T) {
 		c.Links = []string{link.Text()}
 		h.grant = h.GiveGrant(s.vault, c)
 		s.admit("shop", h)
-		h = s.replace(h, s.Vault(nil))
+		h = s.replace(h, s.NewVault(nil))
 		s.notify(s.vault.ID)
 		s.expectEvents(h, "granted", "replaced")
 		if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {

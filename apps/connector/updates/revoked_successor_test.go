@@ -20,7 +20,7 @@ func (s *fixture) revokeUnseenSuccessor(h *holder) *gatetest.Vault {
 	s.expectEvents(h, "granted")
 	s.stop()
 
-	next := s.Vault(nil)
+	next := s.NewVault(nil)
 	s.revoke(s.move(h, next))
 	s.ExpireCaches() // makes the old gate query the registry again too
 	return next
@@ -84,7 +84,7 @@ func TestSuccessorRevocationIsReportedWithoutOldVault(t *testing.T) {
 	endings := map[string]func(*fixture){
 		"broken connection":       func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(hangUp)) },
 		"proxy without a gate":    func(s *fixture) { s.vault.SetHandler(http.HandlerFunc(badGateway)) },
-		"another provider's gate": func(s *fixture) { s.vault.SetHandler(s.Vault(nil).Gate) },
+		"another provider's gate": func(s *fixture) { s.vault.SetHandler(s.NewVault(nil).Gate) },
 		"inactive provider":       func(s *fixture) { s.vault.PublishAccreditation(registry.OrgSuspended, 1) },
 	}
 

@@ -138,7 +138,7 @@ func TestGrantChecksAreThrottledAfterScopeChange(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 12
 		s, counter := newCountedFixture(t)
-		vaults := []*gatetest.Vault{s.vault, s.Vault(nil)}
+		vaults := []*gatetest.Vault{s.vault, s.NewVault(nil)}
 		var all []*holder
 		for i := range n {
 			all = append(all, s.newCustomer(vaults[i%2]))

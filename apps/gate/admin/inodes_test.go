@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFreeInodesAreLowBelowTenPercent(t *testing.T) {
+func TestInodesCountAsLowWhenUnderTenPercentAreFree(t *testing.T) {
 	for name, c := range map[string]struct {
 		inodes
 		wantKnown, wantLow bool

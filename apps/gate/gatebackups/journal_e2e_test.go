@@ -39,7 +39,7 @@ func TestLargeJournalCanBeSavedToBucket(t *testing.T) {
 	requests.Store(0)
 	f.copy(firstGate, entries+"2")
 	if got := requests.Load(); got > 4 { // allows for the extra listing page that a day's change files would need
-		t.Errorf("a piece took %d requests: expected at most 4", got)
+		t.Errorf("a change file took %d requests: expected at most 4", got)
 	}
 
 	if got, err := f.restore(); err != nil || !slices.Equal(got, []string{"first 00:02 " + entries + "2"}) {

@@ -47,9 +47,9 @@ func encryptTo(identity *age.X25519Identity) func() ([]age.Recipient, error) {
 
 // sourceOf returns a backup source that imitates the given gate.
 func sourceOf(gate backups.JournalOrigin) backups.BackupSource {
-	result := backups.Result{Series: gate.Owner, Timeline: lastbackup.Timeline{ID: gate.Timeline}}
+	result := backups.BackupMetadata{Series: gate.Owner, Timeline: lastbackup.Timeline{ID: gate.Timeline}}
 	stream := backups.BackupStream{Closer: io.NopCloser(nil), Expected: result}
-	stream.Copy = func(w io.Writer) (backups.Result, error) {
+	stream.Copy = func(w io.Writer) (backups.BackupMetadata, error) {
 		_, err := io.WriteString(w, "rows")
 		return result, err
 	}

@@ -87,7 +87,7 @@ func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, opti
 			return p, err
 		}
 	}
-	p.Copies = p.sources.Copies(selector.Now())
+	p.Copies = p.sources.CopiesToReplay(selector.Now())
 	for _, c := range p.Copies {
 		c.sayWarnings(selector.Env)
 	}

@@ -36,8 +36,9 @@ type branch struct {
 	tip         changeFile   // the newest change file, which may be empty
 }
 
-// Copies returns the stored journals that have entries missing from js.Live. It looks only at the names of the change files.
-func (js *journals) Copies(now time.Time) (copies []JournalCopy) {
+// CopiesToReplay returns the stored journals that have entries missing from js.Live. It looks only at the names of the change
+// files.
+func (js *journals) CopiesToReplay(now time.Time) (copies []JournalCopy) {
 	groups := byJournal(js.changeFiles)
 	for _, id := range slices.Sorted(maps.Keys(groups)) {
 		c := JournalCopy{ID: id}
@@ -83,7 +84,8 @@ func (c JournalCopy) sayWarnings(env backups.Env) {
 	}
 }
 
-// Verify reads the change files that js.Copies selects. It marks damaged files, so that later calls to js.Copies skip them.
+// Verify reads the change files that js.CopiesToReplay selects. It marks damaged files, so that later calls to js.CopiesToReplay
+// skip them.
 //
 // An unreadable file is an error, with two exceptions:
 //   - The file's bytes are also in other change files.
@@ -162,10 +164,10 @@ func (js *journals) detour(p changeFile) (files []backups.File) {
 	return files
 }
 
-// uncheckedBranch finds the first branch in js.Copies that has unchecked change files, and returns the branch with only those
-// files. The map "checked" is keyed by path.
+// uncheckedBranch finds the first branch in js.CopiesToReplay that has unchecked change files, and returns the branch with only
+// those files. The map "checked" is keyed by path.
 func (js *journals) uncheckedBranch(checked map[string]bool, now time.Time) (_ branch, found bool) {
-	for _, c := range js.Copies(now) {
+	for _, c := range js.CopiesToReplay(now) {
 		for _, b := range c.branches {
 			b.changeFiles = backups.FilterJournalChangeFiles(b.changeFiles, func(p changeFile) bool { return !checked[p.Path()] })
 			if len(b.changeFiles) > 0 {

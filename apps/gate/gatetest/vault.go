@@ -29,9 +29,9 @@ type Vault struct {
 	serving atomic.Int64 // the number of requests in progress
 }
 
-// Vault creates a provider and starts its gate. The optional "configure" callback can change the gate's config. Any store that is
-// still unset afterwards is created in a temporary directory.
-func (w *World) Vault(configure func(*gate.Config)) *Vault {
+// NewVault creates a provider and starts its gate. The optional "configure" callback can change the gate's config. Any store that
+// is still unset afterwards is created in a temporary directory.
+func (w *World) NewVault(configure func(*gate.Config)) *Vault {
 	v := new(Vault)
 	server := w.StartServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		if w.ahead.Load() != 0 {
@@ -45,7 +45,7 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	address := fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port)
 	w.vaults.Store(address, server.Listener.Addr().String())
 	v.URL = "http://" + address + "/"
-	v.Organisation = w.Provider(v.URL)
+	v.Organisation = w.NewProvider(v.URL)
 
 	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: w.resolverOptions()}
 	if configure != nil {

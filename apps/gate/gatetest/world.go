@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Data Privacy Vocabulary (DPV) terms for tests. World.Company is accredited for Purpose, with the classes Purchases and
+// Data Privacy Vocabulary (DPV) terms for tests. World.NewCompany is accredited for Purpose, with the classes Purchases and
 // Interest.
 const (
 	Purchases = dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"
@@ -245,7 +245,7 @@ func (w *World) create(content registry.Record, keyID string, use registry.Use) 
 	r := &Record{Record: content, w: w}
 	key := testkit.Key()
 	r.Keys = []registry.Key{{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}}}
-	w.publish(func() { r.ID = w.registry.Create(&r.Record) })
+	w.publish(func() { r.ID = w.registry.CreateRecord(&r.Record) })
 	return r, grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
 }
 
@@ -287,12 +287,13 @@ func (w *World) organisation(content registry.Record) Organisation {
 	return o
 }
 
-// Company registers a company with the domain shop.example. The optional bounds limit the use for which it is accredited.
-func (w *World) Company(maxBounds *registry.Bounds) Organisation {
+// NewCompany registers a company with the domain shop.example. The optional bounds limit the use for which it is accredited.
+func (w *World) NewCompany(maxBounds *registry.Bounds) Organisation {
 	return w.NewCompanyWithDomain("shop.example", maxBounds)
 }
 
-// NewCompanyWithDomain is like Company, with the given domain. Use localhost:PORT for a company that must receive gates' notices.
+// NewCompanyWithDomain is like NewCompany, with the given domain. Use localhost:PORT for a company that must receive gates'
+// notices.
 func (w *World) NewCompanyWithDomain(domain string, maxBounds *registry.Bounds) Organisation {
 	return w.organisation(registry.Record{Name: "Shop", Domain: domain, Roles: []registry.Role{registry.RoleRecipient},
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases, Interest}, Max: maxBounds}}})
@@ -305,8 +306,8 @@ func (w *World) NewCompanyWithName(name string) Organisation {
 		Uses: []registry.Purpose{{Purpose: []string{Purpose}, Class: []string{Purchases}}}})
 }
 
-// Provider registers a provider with this endpoint. It starts no gate.
-func (w *World) Provider(endpoint string) Organisation {
+// NewProvider registers a provider with this endpoint. It starts no gate.
+func (w *World) NewProvider(endpoint string) Organisation {
 	if w.public {
 		endpoint = strings.Replace(endpoint, "http://", "https://", 1)
 	}

@@ -92,7 +92,7 @@ func TestUnsafePathsAreRejectedWithoutRequest(t *testing.T) {
 }
 
 // New accepts only plain HTTP(S) URLs. Its errors must not leak a secret. In this test, the secret is "hunter2".
-func TestErrorsAboutSettingsDoNotLeakSecrets(t *testing.T) {
+func TestConfigErrorsDoNotLeakSecrets(t *testing.T) {
 	for _, base := range []string{"", "v.example", "ftp://v.example", "https://a:hunter2@v.example", "https://v/?hunter2"} {
 		if _, err := New(base, Options{}); err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("New(%q) = %v, want an error without the password", base, err)
@@ -320,7 +320,7 @@ func FuzzListing(f *testing.F) {
 }
 
 // A move leaves a tree of empty folders behind. Here the tree is infinite, so HasFiles must give up.
-func TestSearchForFilesStopsIfTreeIsEndless(t *testing.T) {
+func TestHasFilesGivesUpOnInfiniteTree(t *testing.T) {
 	var requests atomic.Int64
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)

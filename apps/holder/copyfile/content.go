@@ -68,8 +68,8 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 	return sum
 }
 
-// Content opens a file that has passed DropDamagedFiles.
-func (r *Reader) Content(f File) (io.ReadCloser, error) {
+// OpenFile opens a file that has passed DropDamagedFiles.
+func (r *Reader) OpenFile(f File) (io.ReadCloser, error) {
 	e := r.found[f.SHA256]
 	if e == nil {
 		return nil, fmt.Errorf("cannot read the file %s from the exported copy: it has not passed the checksum check", f.Name)

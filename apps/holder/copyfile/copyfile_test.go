@@ -110,7 +110,7 @@ func read(t *testing.T, path string) (map[string]string, error) {
 	}
 
 	for _, f := range s.Files {
-		got[f.Name] = string(must(io.ReadAll(must(r.Content(f)))))
+		got[f.Name] = string(must(io.ReadAll(must(r.OpenFile(f)))))
 	}
 	return got, nil
 }
@@ -225,7 +225,7 @@ func TestOpenReadsLegacyArchiveWithoutIndex(t *testing.T) {
 
 // Entry names must unpack on every system. Characters and names that Windows forbids are changed. Names collide if they
 // differ only in case or Unicode form, or if one is a file and the other a folder.
-func TestEntriesAreSafeToUnzip(t *testing.T) {
+func TestEntryNamesAreSafeToUnzipOnEveryOS(t *testing.T) {
 	names := entryNames{}
 	// The order matters: a name that collides with an earlier name is moved to a numbered folder, such as s~2.
 	for _, c := range []struct{ file, want string }{

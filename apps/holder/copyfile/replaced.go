@@ -55,7 +55,7 @@ func (r *Reader) ArchiveReplacedFiles(ctx context.Context, copyPath string, stra
 		s := &Strand{Strand: from.Strand, Incomplete: "it has only the files that a later copy has replaced"}
 		w.Strands = append(w.Strands, s)
 		for _, f := range from.Files {
-			content, err := r.Content(f)
+			content, err := r.OpenFile(f)
 			if err == nil {
 				err = w.AddFile(s, f, content)
 				content.Close()

@@ -42,7 +42,7 @@ type Writer struct {
 func Create(path string, passport registry.ID, madeAt time.Time) (_ *Writer, err error) {
 	w := &Writer{Index: Index{V: version, Passport: passport, Made: madeAt.UTC().Truncate(time.Second)}, names: entryNames{}}
 	w.dir = filepath.Dir(path)
-	if w.file, err = outfile.NewDraft(path); err != nil {
+	if w.file, err = outfile.NewPendingFile(path); err != nil {
 		return nil, err
 	}
 	w.zip = zip.NewWriter(w.file)

@@ -52,8 +52,8 @@ type CompanyTotal struct {
 	owed *big.Int
 }
 
-// NewGrantDebt returns the Line for a grant that promises a payment or a discount. The caller sets Company and Complete.
-func NewGrantDebt(name grant.Name, g *grant.Content, receipts []*grant.Receipt, now time.Time) Line {
+// NewLine returns the Line for a grant that promises a payment or a discount. The caller sets Company and Complete.
+func NewLine(name grant.Name, g *grant.Content, receipts []*grant.Receipt, now time.Time) Line {
 	end, accesses := used(g, receipts, now)
 	date := func(unix int64) string { return time.Unix(unix, 0).UTC().Format(time.DateOnly) }
 	d := Line{CompanyID: g.Grantee.ID, Grant: name, Offer: g.OfferID(), From: date(g.Iat), Until: date(end),

@@ -61,7 +61,7 @@ func TestDebtStatementMatchesTestVectors(t *testing.T) {
 			}})
 		}
 
-		line := NewGrantDebt(v.Name, &g, receipts, time.Unix(want.Now, 0))
+		line := NewLine(v.Name, &g, receipts, time.Unix(want.Now, 0))
 		line.Company = v.Company
 		line.Complete = !v.Incomplete
 		lines = append(lines, line)

@@ -79,7 +79,7 @@ func TestAttestFailsUntilAttestorIsAccredited(t *testing.T) {
 	node := rogue.NewNode()
 	key := testkit.Key()
 	defer node.Close()
-	id := r.Create(&registry.Record{Kind: registry.Organisation, Name: "Telecom", Jurisdiction: rogue.DefaultCountry, Domain: "telecom.example",
+	id := r.CreateRecord(&registry.Record{Kind: registry.Organisation, Name: "Telecom", Jurisdiction: rogue.DefaultCountry, Domain: "telecom.example",
 		Roles: []registry.Role{registry.RoleAttestor},
 		Keys:  []registry.Key{{ID: "sign-1", Key: key.Public().Multikey(), Use: []registry.Use{registry.UseSign}}}})
 	attest := func() commandResult {

@@ -21,7 +21,7 @@ import (
 //
 // The helper addHolder stores "shoes" in 2026.json. The helper fetchArgs builds the shop's command line for a subcommand of
 // "dcann fetch".
-func TestCompanyCanUseGrantUntilReleasingIt(t *testing.T) {
+func TestCompanyCanUseGrantUntilGivingItUp(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")

@@ -46,7 +46,7 @@ func TestResolveWorksWithUnwritableHomeDirectory(t *testing.T) {
 	})
 }
 
-func TestProveCommandVerifiesOnlyWithTrustFlag(t *testing.T) {
+func TestProveUsesTrustFileFromFlagButNotEnvironment(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p, id, trust := newLookupJob(t)
 		_, _, foreign := newLookupJob(t)

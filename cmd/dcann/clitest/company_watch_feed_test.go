@@ -207,7 +207,7 @@ func TestWatchSkipsUnchangedRecordsWhenReadingLog(t *testing.T) {
 		// two minutes. Backdating the change needs a new registry, because a registry's clock cannot go back.
 		s.home.Registry = rogue.New()
 		s.home.Skew = 2*time.Minute - 72*time.Hour
-		undoable := s.home.Create(rogue.PassportWithKeys())
+		undoable := s.home.CreateRecord(rogue.PassportWithKeys())
 		for range 2 {
 			record := *s.home.HeadOperation(s.home.Alice).Record
 			record.Rotation = []jws.Multikey{testkit.Key().Public().Multikey(), record.Rotation[0]}

@@ -40,8 +40,8 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	w := gatetest.New(t)
 	dir := t.TempDir()
 	ctx := t.Context()
-	v := w.Vault(nil)
-	shop := w.Company(nil)
+	v := w.NewVault(nil)
+	shop := w.NewCompany(nil)
 	alice := w.NewPassport()
 
 	// Store the record in Alice's vault.

@@ -154,7 +154,7 @@ func (f *writerFixture) proxy(name, network, address string) string {
 // withFaults returns a handler that injects the named proxy's faults in front of the given handler.
 func (f *writerFixture) withFaults(name string, server http.Handler) http.Handler {
 	return http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
-		switch fault, met := f.proxies[name].FaultFor(r); {
+		switch fault, met := f.proxies[name].RecordAndSelectFault(r); {
 		case !met:
 			server.ServeHTTP(to, r)
 		case fault == brokenOff, fault == shortened:

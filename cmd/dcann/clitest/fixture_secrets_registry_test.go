@@ -173,7 +173,7 @@ func leakNodeKey(t *testing.T) leak {
 		return m
 	}
 	n1 := open("n1", "D/n1/")
-	listener := n1.Raft()
+	listener := n1.OpenRaftStreamLayer()
 	go func() {
 		for {
 			if _, err := listener.Accept(); err != nil { // the mesh closes the connections
@@ -183,7 +183,7 @@ func leakNodeKey(t *testing.T) leak {
 	}()
 
 	connect := func(dir string) error {
-		_, err := open("n2", dir).Raft().Dial(raft.ServerAddress(peer.RaftAddress("n1", n1.Addr())), testkit.WaitTimeout)
+		_, err := open("n2", dir).OpenRaftStreamLayer().Dial(raft.ServerAddress(peer.RaftAddress("n1", n1.Addr())), testkit.WaitTimeout)
 		return err
 	}
 	return leak{

@@ -26,7 +26,7 @@ import (
 
 // The laptop moves a strand from an export, and reissues a grant at the new vault. It does not know that the phone has revoked
 // that grant. Once the old vault is reachable again, the laptop must end the reissued grant.
-func TestWalletEndsSuccessorOfGrantRevokedElsewhere(t *testing.T) {
+func TestWalletEndsSuccessorOfGrantRevokedOnOtherDevice(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))

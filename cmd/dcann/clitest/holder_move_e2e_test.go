@@ -142,7 +142,7 @@ func TestFilesAreMergedWhenUndoneMoveIsCancelled(t *testing.T) {
 	})
 }
 
-func TestWalletCanResumeMoveOfEarlierRelease(t *testing.T) {
+func TestWalletResumesMoveStartedByEarlierRelease(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.dropFromFolderRequests("path", "to", "freeze") // without these fields, neither gate records the move

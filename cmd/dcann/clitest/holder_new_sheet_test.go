@@ -140,7 +140,7 @@ func TestSheetReplacementRejectsInvalidArguments(t *testing.T) {
 
 // For each request that the command sends, the test stops the command twice: once before the registry handles the request, and
 // once after.
-func TestNewSheetSurvivesInterruptionAtEachRequest(t *testing.T) {
+func TestSheetReplacementSurvivesInterruptionAtEachRequest(t *testing.T) {
 	for name, flags := range map[string]string{"seen": "./sheet", "lost": "--lost-sheet"} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

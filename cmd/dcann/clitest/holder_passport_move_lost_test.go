@@ -204,7 +204,7 @@ func TestWeakerKeyCanRepairMoveLostInRestore(t *testing.T) {
 
 // The passport moves back to xa. A restore of xa then loses that move, and so revives a removed key. A thief uses that key to
 // move the passport to xc, which was never restored. A resolver that saw the lost history must still reject the record.
-func TestResolverRejectsMoveByKeyThatRestoreRevived(t *testing.T) {
+func TestResolverRejectsMoveSignedWithKeyRevivedByRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")

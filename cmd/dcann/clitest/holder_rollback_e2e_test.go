@@ -68,7 +68,7 @@ func TestIncompleteExportIsSavedOnlyIfItHasNewData(t *testing.T) {
 	})
 }
 
-func TestExportDetectsLossAtVaultWithoutTrash(t *testing.T) {
+func TestExportKeepsFileThatUpstreamLost(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.useWebDAVUpstream(d.newVault)

@@ -8,7 +8,7 @@ import (
 )
 
 // A shape is a type of record, such as purchase. "later" stands for a shape of a future release.
-func TestUnknownShapeOrSubscriptionDoesNotBlockGrant(t *testing.T) {
+func TestGrantWithUnknownShapeOrSubscriptionCanBeMoved(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		next := d.addVault("Next Vault")

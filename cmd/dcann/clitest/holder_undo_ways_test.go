@@ -210,7 +210,7 @@ func TestEverySourceFileWithUndoLogicIsTested(t *testing.T) {
 	}
 }
 
-func TestKeyRotationNeedsConfirmationIfDeviceSeemsLost(t *testing.T) {
+func TestReplacingAnotherDevicesKeyAsksWhichKeysToKeep(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "next", "last", "grant", "auth")

@@ -130,7 +130,7 @@ func TestApprovalUsesTimeOfPresignedUpdate(t *testing.T) {
 	})
 }
 
-func TestUnchangedDomainDoesNotBlockAccreditation(t *testing.T) {
+func TestFailedCheckOfAlreadyAccreditedDomainOnlyWarns(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --domain " + localDomain(t, http.NotFound)).expect(program.ExitOK)

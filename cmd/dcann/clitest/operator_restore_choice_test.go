@@ -35,7 +35,7 @@ func (n *backedUpNode) expectRefusalWithoutLoss(cause string, args ...string) {
 	}
 }
 
-func TestRestoreChoosesTheRightBackupFiles(t *testing.T) {
+func TestRestoreChoosesNewestUsableBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		n.backup()
@@ -137,7 +137,7 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 // A truncated change file makes the restore fail, and the error suggests a time for --until. That time is earlier than the newest
 // backup's timestamp, because a backup is taken some time after its last entry. A restore to the suggested time must still use
 // the newest backup.
-func TestSuggestedRestoreTimeIncludesNewestBackup(t *testing.T) {
+func TestRestoreToSuggestedTimeUsesNewestBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		for range 2 { // in round 2, an older backup exists, but its change files have a gap

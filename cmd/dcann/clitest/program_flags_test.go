@@ -123,7 +123,7 @@ func TestListFlagIsSplitAtNewlinesAndCommas(t *testing.T) {
 	}
 }
 
-func TestSystemdUnitIsPrintedAsJSONOnlyWithFlag(t *testing.T) {
+func TestSystemdUnitOutputFormatIgnoresEnvironment(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://"+freeAddress(t), "online.pem")
 		p.env = []string{"DCANN_OUTPUT=json"}

@@ -51,8 +51,8 @@ var directWritersInLibraries = map[string]string{
 }
 
 var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
-	`(WriteFile|WriteVia|Replace|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|Remove|RemoveAll|Truncate|CopyFS|Save|` +
-	`NewDraft|DraftFromFile)$|^bolt\.Open$`)
+	`(WriteFile|WriteViaTempFile|Replace|ReplaceFile|ReplaceFileOnFS|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|` +
+	`Remove|RemoveAll|Truncate|CopyFS|Save|NewPendingFile|NewPendingFileFrom)$|^bolt\.Open$`)
 
 // directWrites returns each function that the given source code uses to write, replace or delete a file.
 func directWrites(t *testing.T, source string) (found []string) {

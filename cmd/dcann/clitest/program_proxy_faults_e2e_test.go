@@ -178,7 +178,7 @@ func TestFaultyNginxNeverCausesFalseSuccess(t *testing.T) {
 func nginxFrontend(t *testing.T) frontend {
 	return func(p *faultproxy.Proxy, gate http.Handler) string {
 		between := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			fault, met := p.FaultFor(r)
+			fault, met := p.RecordAndSelectFault(r)
 			if !met {
 				gate.ServeHTTP(w, r)
 				return

@@ -39,7 +39,7 @@ func TestBulkLookupIsRetriedAfterRateLimit(t *testing.T) {
 }
 
 // A rate-limited lookup exits with ExitUnavailable, and a rate-limited write with ExitRefused.
-func TestRateLimitedReadsAndWritesExitDifferently(t *testing.T) {
+func TestRateLimitExitCodeDiffersForReadsAndWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			body, _ := wire.Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))

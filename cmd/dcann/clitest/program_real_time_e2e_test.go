@@ -42,7 +42,7 @@ func TestBulkCommandsAcceptTheSameCSVFile(t *testing.T) {
 
 	annStrand := add("owner", ann)
 	bobStrand := add("grant", bob)
-	key, err := (&program.Session{}).Keyring().Key(p.file("grant"))
+	key, err := (&program.Session{}).Keyring().LoadSigner(p.file("grant"))
 	d.check(err)
 
 	// The list looks like a spreadsheet export: a title row, semicolons, Latin-1, an empty cell, and stray case and spaces.

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestCommandPrintsOnlyValidRequestID(t *testing.T) {
+func TestErrorShowsRequestIDOnlyIfWellFormed(t *testing.T) {
 	t.Parallel()
 	failingWith := func(id string) string {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -65,7 +65,7 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 
 // If a gate keeps its files in a bucket, a restore must choose the newest backup. For any other gate, it must choose the newest
 // backup that includes file contents.
-func TestRehearsedAndRealRestoresChooseSameBackup(t *testing.T) {
+func TestRealAndTestRestoresChooseSameBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
 		f.start()

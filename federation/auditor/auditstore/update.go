@@ -55,9 +55,9 @@ func (u *Update) Edit(subject merkle.Key) (*merkle.Opening, *audit.SubjectState)
 	return &r.opening, &r.note
 }
 
-// MapRoot returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does not
-// match the map. The values that Edit has returned are therefore verified only once MapRoot succeeds.
-func (u *Update) MapRoot() (merkle.Hash, error) {
+// ComputeMapRoot returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does
+// not match the map. The values that Edit has returned are therefore verified only once ComputeMapRoot succeeds.
+func (u *Update) ComputeMapRoot() (merkle.Hash, error) {
 	slices.SortFunc(u.edited, compareKeys)
 	u.edited = slices.Compact(u.edited)
 	changes := make([]merkle.SubjectChange, len(u.edited))
@@ -88,7 +88,7 @@ func (u *Update) saveBucket(name []byte, hash merkle.Hash) error {
 
 // CommitUpdate writes u, the new head, and the log's new tile hashes in one batch. It does not wait for the disk.
 func (s *Store) CommitUpdate(u *Update, head LogPosition, newTileHashes []merkle.TileSegment) (err error) {
-	head.mapRoot, err = u.MapRoot()
+	head.mapRoot, err = u.ComputeMapRoot()
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestUptimeHistoryExcludesBackupsMadeWhileStopped(t *testing.T) {
+func TestBackupDatedDuringDowntimeIsUnexpected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		data := t.TempDir()
 		later := func() time.Time {
@@ -29,7 +29,7 @@ func TestUptimeHistoryExcludesBackupsMadeWhileStopped(t *testing.T) {
 			t.Helper()
 			for name, made := range times {
 				if got := second.IsExpectedBackupTime(made); got != want {
-					t.Errorf("Excuses(%s) = %v, want %v", name, got, want)
+					t.Errorf("IsExpectedBackupTime(%s) = %v, want %v", name, got, want)
 				}
 			}
 		}
@@ -46,7 +46,7 @@ func TestUptimeHistoryExcludesBackupsMadeWhileStopped(t *testing.T) {
 	})
 }
 
-func TestUptimeHistoryIncludesBackupsOfEarlierRelease(t *testing.T) {
+func TestBackupFromBeforeUptimeHistoryIsExpected(t *testing.T) {
 	for _, inherited := range []bool{false, true} {
 		data := t.TempDir()
 		made := time.Now().Add(-time.Hour).Truncate(time.Second)

@@ -82,8 +82,9 @@ func (p *Proxy) ClearRule() (matchedRequests []string, faultInjected bool) {
 	return matchedRequests, faultInjected
 }
 
-// FaultFor records a request, and reports whether to inject the rule's fault into it. CORS preflight requests are ignored.
-func (p *Proxy) FaultFor(r *http.Request) (_ Fault, shouldInject bool) {
+// RecordAndSelectFault records a request, and reports whether to inject the rule's fault into it. CORS preflight requests are
+// ignored.
+func (p *Proxy) RecordAndSelectFault(r *http.Request) (_ Fault, shouldInject bool) {
 	if r.Method == http.MethodOptions {
 		return Fault{}, false
 	}
@@ -101,7 +102,7 @@ func (p *Proxy) FaultFor(r *http.Request) (_ Fault, shouldInject bool) {
 // WrapHandler puts the proxy in front of a server.
 func (p *Proxy) WrapHandler(server http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		f, met := p.FaultFor(r)
+		f, met := p.RecordAndSelectFault(r)
 		if !met {
 			server.ServeHTTP(w, r)
 			return

@@ -230,7 +230,7 @@ func TestCheckFinishesDespiteManyUnknownOutcomes(t *testing.T) {
 }
 
 // An operation has one position and a position has one operation, across all passports.
-func TestLedgerDetectsConflictingPositions(t *testing.T) {
+func TestLogPositionCheckerDetectsConflicts(t *testing.T) {
 	t.Parallel()
 	one := &PassportHistory{ID: "one", Events: []RequestEvent{wrote(1, 0, 1, 1), lost(1, 2, 2), saw(1, 3, 4, 1, stale), saw(2, 5, 6, 0, stale)}}
 	tests := []struct {

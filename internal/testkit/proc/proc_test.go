@@ -21,7 +21,7 @@ func shell(script string) *exec.Cmd { return exec.Command("/bin/sh", "-c", scrip
 
 // The test re-executes itself as a parent whose child and grandchild inherit a pipe. The pipe reaches EOF only when all three
 // have exited.
-func TestDescendantsEndWithTheTest(t *testing.T) {
+func TestDescendantsAreKilledWhenTestProcessExits(t *testing.T) {
 	if how := os.Getenv("PROC_TEST_END"); how != "" {
 		// The shell survives a SIGTERM to its whole process group, and then starts the grandchild.
 		cmd := shell("trap '' TERM; kill 0; sleep 1000 & echo started; wait")
@@ -42,7 +42,7 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 			}
 			defer r.Close()
 
-			cmd := exec.Command(os.Args[0], "-test.run", "^TestDescendantsEndWithTheTest$")
+			cmd := exec.Command(os.Args[0], "-test.run", "^TestDescendantsAreKilledWhenTestProcessExits$")
 			cmd.Env = append(os.Environ(), "PROC_TEST_END="+how)
 			cmd.ExtraFiles = []*os.File{w}
 			stdin, err := cmd.StdinPipe()

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Create adds a passport or an organisation to the registry, beside the built-in r.Alice and r.Vault. It overwrites
+// CreateRecord adds a passport or an organisation to the registry, beside the built-in r.Alice and r.Vault. It overwrites
 // record.Rotation.
-func (r *Registry) Create(record *registry.Record) registry.ID {
+func (r *Registry) CreateRecord(record *registry.Record) registry.ID {
 	record.Rotation = []jws.Multikey{r.key.Public().Multikey()}
 	id := r.operate(merkle.TypeCreate, registry.Content{Act: registry.Create, Country: r.country, Record: record})
 	if k := merkle.RecordKey(string(id)); record.Kind == registry.Organisation {
@@ -24,7 +24,7 @@ func (r *Registry) AddCustomer(provider *Registry) registry.ID {
 	strand := Must(registry.NewDisclosure(provider.Strand.Strand))
 	record := r.passport()
 	record.Strands = registry.PadStrands([]registry.Digest{strand.Digest})
-	id := r.Create(record)
+	id := r.CreateRecord(record)
 	r.customers[id] = strand
 
 	c := registry.AcceptanceContent{Iss: provider.Vault, Sub: id, Strand: strand.Digest, Accepted: new(true), Iat: r.tick().Unix()}
@@ -41,8 +41,8 @@ func (r *Registry) strandOf(id registry.ID) (strand registry.Disclosure, ok bool
 	return strand, ok
 }
 
-// UpdateOrDeactivate updates a record that Create has added, or deactivates it if record is nil. An organisation must keep its
-// name, roles and domain.
+// UpdateOrDeactivate updates a record that CreateRecord has added, or deactivates it if record is nil. An organisation must keep
+// its name, roles and domain.
 func (r *Registry) UpdateOrDeactivate(id registry.ID, record *registry.Record) {
 	if record == nil {
 		r.operate(merkle.TypeDeactivate, registry.Content{Act: registry.Deactivate, ID: id})

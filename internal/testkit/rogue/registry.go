@@ -72,7 +72,7 @@ func NewForCountry(country registry.Country) *Registry {
 	p.Iat = r.tick().Unix()
 	r.enter(merkle.TypePolicy, merkle.PolicyKey(string(r.country)), 0, Must(p.Sign(r.key)).Compact())
 
-	r.Vault = r.Create(r.vault("https://vault.example/"))
+	r.Vault = r.CreateRecord(r.vault("https://vault.example/"))
 	r.SetVaultStatus(merkle.TypeActive, registry.OrgActive)
 
 	r.Strand = Must(registry.NewDisclosure(registry.Strand{

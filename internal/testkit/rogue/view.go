@@ -99,15 +99,15 @@ func (v *Snapshot) FetchCosignature(ctx context.Context, witnessURL string) erro
 	return err
 }
 
-// SealWithProof returns the seal with its proof.
-func (v Snapshot) SealWithProof() proof.Sealed {
+// ProvenSeal returns the seal with its proof.
+func (v Snapshot) ProvenSeal() proof.Sealed {
 	return proof.Sealed{Log: v.SealProof(Must(v.log.ProveInclusion(v.Size-1, v))), Seal: v.seal}
 }
 
 // RecordBundle returns a record's proof, without pagination. If id is empty, it proves only the policy.
 func (v Snapshot) RecordBundle(id registry.ID, q proof.Query) *proof.Bundle {
 	r := v.of
-	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
+	b := &proof.Bundle{V: 1, Log: v.ProvenSeal().Log, Seal: v.seal, Policy: v.history(merkle.PolicyKey(string(r.country)), q.PolicyFrom)}
 	if id == "" {
 		return b
 	}
@@ -133,7 +133,7 @@ func (v Snapshot) RecordBundle(id registry.ID, q proof.Query) *proof.Bundle {
 // ZoneBundle returns the proof of the root zone that the registry follows.
 func (v Snapshot) ZoneBundle() *proof.Bundle {
 	k := merkle.ZoneKey()
-	b := &proof.Bundle{V: 1, Log: v.SealWithProof().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
+	b := &proof.Bundle{V: 1, Log: v.ProvenSeal().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
 	if s := v.of.subjects[k]; len(s.entries) > 0 {
 		b.Subject.Chain = new(proof.Bytes32(s.before.Chain))
 		b.Subject.Last = &s.entries[len(s.entries)-1]

@@ -93,7 +93,7 @@ func (s *Site) StartConnector() Connector {
 	callback := "http://" + ReplaceIPWithLocalhost(application) + "/callback"
 	s.Run("connector init --dir connector --name Tea --url %s --scope purchases --redirect-uri %s --webhook http://%s/webhook",
 		issuer, callback, ReplaceIPWithLocalhost(application))
-	company := DIDPattern.FindString(s.Read("connector/connector.yaml"))
+	company := DIDPattern.FindString(s.ReadFile("connector/connector.yaml"))
 	s.Accredit(company)
 	s.Run("wallet init --wallet dora --sheet dora.txt") // waits for a checkpoint, which also publishes the accreditation
 	webhook := s.StartFailingWebhookReceiver(application)
@@ -123,7 +123,7 @@ func (s *Site) StartConnector() Connector {
 func (s *Site) FetchCustomers(connectorAddress string) []any {
 	r, err := http.NewRequest(http.MethodGet, "http://"+connectorAddress+"/v1/customers", nil)
 	s.Must(err)
-	r.Header.Set("Authorization", "Bearer "+s.Read("connector/app.secret"))
+	r.Header.Set("Authorization", "Bearer "+s.ReadFile("connector/app.secret"))
 	_, body, err := probe.ReadResponse((&http.Client{Timeout: Timeout}).Do(r))
 	s.Must(err)
 	return s.DecodeJSONValues(string(body))

@@ -96,8 +96,8 @@ func (s *Site) RegisterCompany() (id string) {
 // PublicStrandFlags holds the "strand add" flags for a public strand of purchases.
 const PublicStrandFlags = "--id purchases --path s/1 --visibility public --class PurchasesAndSpendingHabit"
 
-// NewCustomer creates a passport with a public strand that is not yet accepted.
-func (s *Site) NewCustomer(nodeURL, keyName, providerID string) (id string, strand registry.Digest) {
+// CreatePassportWithStrand creates a passport with a public strand that is not yet accepted.
+func (s *Site) CreatePassportWithStrand(nodeURL, keyName, providerID string) (id string, strand registry.Digest) {
 	s.CreateKeyFiles(keyName)
 	id = s.Run("passport create --registry %s --rotation %s.pem", nodeURL, keyName)
 	return id, registry.Digest(s.Run("strand add --registry %s --key %s.pem --provider %s %s %s",

@@ -130,8 +130,8 @@ func (s *Site) WriteFile(name, text string) {
 	s.Must(os.WriteFile(s.Path(name), []byte(text+"\n"), 0o600))
 }
 
-// Read returns a file's content, without leading and trailing white space.
-func (s *Site) Read(fileName string) string {
+// ReadFile returns a file's content, without leading and trailing white space.
+func (s *Site) ReadFile(fileName string) string {
 	s.T.Helper()
 	text, err := os.ReadFile(s.Path(fileName))
 	s.Must(err)

@@ -12,8 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/decline"
 )
 
-// Alarm returns the clerks' last decision on an application if the registry's status contradicts it. Otherwise it returns nil.
-func (r *row) Alarm() *note { return cmp.Or(r.unapproved(), r.overruled()) }
+// ContradictedDecision returns the clerks' last decision on an application if the registry's status contradicts it. Otherwise it
+// returns nil.
+func (r *row) ContradictedDecision() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
 // The method unapproved detects an application that is accredited in the registry, although the clerks' last decision on it was
 // not an approval. The method returns that decision, or nil. It reads the notes newest first, and stops at an approval, because

@@ -36,32 +36,34 @@ const (
 	newOwner  = "new"
 )
 
-// Read returns a fingerprint of the displayed application and its decisions. The form sends it back, so that view.staleness can
-// detect changes.
-func (v view) Read() string { return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes)) }
+// Fingerprint returns a fingerprint of the displayed application and its decisions. The form sends it back, so that
+// view.staleness can detect changes.
+func (v view) Fingerprint() string {
+	return fmt.Sprint(digest(v.Head, v.Accreditation), "n", len(v.Notes))
+}
 
 // The method staleness describes what has changed since the form was shown, or returns "" if nothing has. The argument is the
-// form's fingerprint, from view.Read.
+// form's fingerprint, from view.Fingerprint.
 func (v view) staleness(read string) string {
 	switch {
 	case !strings.HasPrefix(read, digest(v.Head, v.Accreditation)):
 		return "The application has changed since you opened it. Review it again."
-	case read != v.Read():
+	case read != v.Fingerprint():
 		return "Another decision was saved since you opened this application, perhaps in another tab. Review the notes below."
 	}
 	return ""
 }
 
-// Warned returns a fingerprint of the displayed warnings. The form's checkbox sends it back, so that ticking the box acknowledges
-// only the warnings that the clerk saw.
-func (v view) Warned() string { return digest(v.Warnings()) }
+// WarningsFingerprint returns a fingerprint of the displayed warnings. The form's checkbox sends it back, so that ticking the box
+// acknowledges only the warnings that the clerk saw.
+func (v view) WarningsFingerprint() string { return digest(v.Warnings()) }
 
 func digest(values ...any) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, values...)))
 }
 
-// Mail returns a mailto link for the applicant's contact, or "" if the contact is not an e-mail address.
-func (v view) Mail() string {
+// MailtoURL returns a mailto link for the applicant's contact, or "" if the contact is not an e-mail address.
+func (v view) MailtoURL() string {
 	to, err := mail.ParseAddress(v.Check.Contact)
 	if err != nil {
 		return ""
@@ -165,7 +167,7 @@ func (d *Server) decide(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	var epoch uint64
-	if v.Owner == newOwner && v.Asked.MayBeSold() {
+	if v.Owner == newOwner && v.Asked.MayHaveNewOwner() {
 		epoch = v.Accreditation.Epoch + 1
 	}
 	decision := v.Asked.NewDecision(verdict, epoch, v.Warnings())
@@ -208,7 +210,7 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 	approved := verdict == accreditation.Approved
 	deceptive := accreditation.CheckNameIsNotDeceptive(v.Name)
 	switch {
-	case v.Waits == "" && (!approved || v.Alarm() == nil):
+	case v.Waits == "" && (!approved || v.ContradictedDecision() == nil):
 		return "This organisation has nothing awaiting a decision."
 	case !form.Has("verdict") || verdict != "" && !verdict.Valid():
 		return "Choose one of the decisions below."
@@ -220,9 +222,9 @@ func (v view) refuse(verdict accreditation.Verdict, form url.Values) string {
 		return "List the documents you need in the note."
 	case approved && deceptive != nil:
 		return "This application cannot be approved: " + deceptive.Error()
-	case approved && v.Asked.MayBeSold() && v.Owner != sameOwner && v.Owner != newOwner:
+	case approved && v.Asked.MayHaveNewOwner() && v.Owner != sameOwner && v.Owner != newOwner:
 		return "Say whether the organisation has the same owner."
-	case approved && len(v.Warnings()) > 0 && form.Get("warned") != v.Warned():
+	case approved && len(v.Warnings()) > 0 && form.Get("warned") != v.WarningsFingerprint():
 		return "Review each warning, then tick the box."
 	}
 	return ""

@@ -21,13 +21,14 @@ type row struct {
 	reopened bool // true if the organisation was declined in the registry, but is back in the queue; see setNotes
 }
 
-// Decided returns the clerks' current decision, which is the newest note if that note applies to the current application. Failing
-// that, an organisation that has left the queue gets the note from Alarm, if any. Otherwise the verdict is empty.
-func (r *row) Decided() note {
+// CurrentDecision returns the clerks' current decision, which is the newest note if that note applies to the current application.
+// Failing that, an organisation that has left the queue gets the note from ContradictedDecision, if any. Otherwise the verdict is
+// empty.
+func (r *row) CurrentDecision() note {
 	if len(r.Notes) > 0 && r.Notes[0].appliesTo(&r.Entry) {
 		return r.Notes[0]
 	}
-	if n := r.Alarm(); n != nil && r.Waits == "" {
+	if n := r.ContradictedDecision(); n != nil && r.Waits == "" {
 		return *n
 	}
 	return note{}
@@ -35,15 +36,15 @@ func (r *row) Decided() note {
 
 // toSign reports whether the row's decision waits for a signature.
 func (r *row) toSign() bool {
-	n := r.Decided()
+	n := r.CurrentDecision()
 	isInForce := r.reopened && n.Verdict == accreditation.Declined
 	return r.Waits != "" && n.NeedsSignature() && !isInForce
 }
 
-// StillInFile returns a decision that is in a downloaded file, but that the clerk has since changed. It returns nil if there is
-// none.
-func (r *row) StillInFile() *note {
-	now := r.Decided()
+// OutdatedDecisionInFile returns a decision that is in a downloaded file, but that the clerk has since changed. It returns nil if
+// there is none.
+func (r *row) OutdatedDecisionInFile() *note {
+	now := r.CurrentDecision()
 	for _, n := range r.Notes {
 		inFile := r.Waits != "" && !n.Saved.IsZero() && n.appliesTo(&r.Entry)
 		if inFile && (now.Verdict != n.Verdict || now.Epoch != n.Epoch) {
@@ -53,13 +54,13 @@ func (r *row) StillInFile() *note {
 	return nil
 }
 
-// Overtaken reports whether the application has changed since the clerk's last decision.
-func (r *row) Overtaken() bool {
+// HasChangedSinceDecision reports whether the application has changed since the clerk's last decision.
+func (r *row) HasChangedSinceDecision() bool {
 	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].appliesTo(&r.Entry)
 }
 
 // The method settled reports whether the organisation needs no attention: it is not in the queue, and has no alarm.
-func (r *row) settled() bool { return r.Waits == "" && r.Alarm() == nil }
+func (r *row) settled() bool { return r.Waits == "" && r.ContradictedDecision() == nil }
 
 // rows returns the rows that await a decision or have an alarm, oldest first. It does not fill in their look-alikes.
 func (d *Server) rows(l *listing) ([]*row, error) {
@@ -152,7 +153,7 @@ func (d *Server) list(w http.ResponseWriter, r *http.Request) error {
 	for i := range tabs {
 		tabs[i].Current = tabs[i].Verdict == verdict && len(words) == 0
 		for _, row := range rows {
-			if row.Decided().Verdict == tabs[i].Verdict {
+			if row.CurrentDecision().Verdict == tabs[i].Verdict {
 				tabs[i].Count++
 			}
 		}
@@ -166,9 +167,9 @@ func (d *Server) list(w http.ResponseWriter, r *http.Request) error {
 	}
 
 	saved := savedIn(rows, q.Get("saved"))
-	alarms := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Alarm() == nil })
+	alarms := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.ContradictedDecision() == nil })
 	if len(words) == 0 {
-		rows = slices.DeleteFunc(rows, func(row *row) bool { return row.Decided().Verdict != verdict })
+		rows = slices.DeleteFunc(rows, func(row *row) bool { return row.CurrentDecision().Verdict != verdict })
 	} else if rows, err = d.search(l, rows, words); err != nil {
 		return err
 	}
@@ -219,12 +220,12 @@ func (d *Server) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	entries := make([]*accreditation.Entry, len(rows))
 	cells := map[registry.ID][]string{}
 	for i, row := range rows {
-		n := row.Decided()
+		n := row.CurrentDecision()
 		alert := ""
 		switch {
 		case row.unapproved() != nil:
 			alert = "accredited without your approval"
-		case row.Alarm() != nil:
+		case row.ContradictedDecision() != nil:
 			alert = "an earlier decision is in force, not your last one"
 		case n.EndsGrants():
 			alert = "approved as sold, which ends all the grants that people have given it"
@@ -261,7 +262,7 @@ func (d *Server) decisions(w http.ResponseWriter, r *http.Request) error {
 	var all []accreditation.Decision
 	var unsaved []*row
 	for _, row := range rows {
-		n := row.Decided()
+		n := row.CurrentDecision()
 		n.Public = n.Public && row.toSign()
 		if n.Verdict == "" || !row.toSign() && (n.NeedsSignature() || d.now().Sub(n.At) > reportedFor) {
 			continue

@@ -18,7 +18,7 @@
 //  6. The first checkpoint seen from a log agrees with the witnesses' checkpoints, and enough witnesses responded:
 //     [EnoughWitnessesResponded]. A witness that responded earlier than the node must have reached the node's checkpoint:
 //     [HaveWitnessesCaughtUp].
-//  7. No restore has replaced the log: [CurrentLog.AfterCheckpoint].
+//  7. No restore has replaced the log: [CurrentLog.AdvanceToCheckpoint].
 //  8. No subject has fewer entries than before: [HighWaterMark.Merge]. Any change that a restore lost was signed again:
 //     [JudgeAfterRestore], [OutstandingRepairs].
 //  9. No status is signed by an accreditation key that a lost policy has removed: [RemovedKeys.IsLastStatusSignedByRemovedKey].

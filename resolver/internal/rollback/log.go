@@ -75,10 +75,10 @@ type CurrentLog struct {
 	Restarted      string `json:"restarted,omitzero"` // origin of the previous log
 }
 
-// AfterCheckpoint returns the log that is current once the resolver accepts a proof against the checkpoint c. It returns false if
-// a restore has replaced that checkpoint's log. The caller must then reject the proof, so that a registry cannot continue both
-// the old and the new log. The parameter stillTrusted says whether the trust file still lists l.Origin.
-func (l CurrentLog) AfterCheckpoint(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
+// AdvanceToCheckpoint returns the log that is current once the resolver accepts a proof against the checkpoint c. It returns
+// false if a restore has replaced that checkpoint's log. The caller must then reject the proof, so that a registry cannot
+// continue both the old and the new log. The parameter stillTrusted says whether the trust file still lists l.Origin.
+func (l CurrentLog) AdvanceToCheckpoint(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {
 	case l.Origin == c.Origin: // the same log; a different stored timeline number can only come from a key that is no longer trusted

@@ -40,7 +40,7 @@ func TestOlderLogCannotReplaceTrustedNewerLog(t *testing.T) {
 		"a replaced log":         {proof.Checkpoint{Origin: "first", Epoch: 1}, true, current, false},
 		"an untrusted successor": {proof.Checkpoint{Origin: "first", Epoch: 1}, false, CurrentLog{"first", 1, "second"}, true},
 	} {
-		if got, ok := current.AfterCheckpoint(c.proved, c.stillTrusted); got != c.want || ok != c.ok {
+		if got, ok := current.AdvanceToCheckpoint(c.proved, c.stillTrusted); got != c.want || ok != c.ok {
 			t.Errorf("%s: got %+v, %t, want %+v, %t", name, got, ok, c.want, c.ok)
 		}
 	}

@@ -8,19 +8,19 @@ import (
 	"github.com/dcann/dcann/registry/repair"
 )
 
-// Kind is the type of a subject in the registry's map.
-type Kind int
+// SubjectKind is the type of a subject in the registry's map.
+type SubjectKind int
 
 const (
-	HashOnly    Kind = iota // only the subject's hash was proved, not its history
-	Countrywide             // the policy, or the version of the root zone
+	HashOnly    SubjectKind = iota // only the subject's hash was proved, not its history
+	Countrywide                    // the policy, or the version of the root zone
 	Strand
 	Record
 )
 
 // SubjectFacts are the inputs of JudgeAfterRestore for one subject.
 type SubjectFacts struct {
-	Kind          Kind
+	Kind          SubjectKind
 	Known, Proved HighWaterMark
 
 	// Extends and LacksHistory are used only for a Record after a restore.

@@ -61,7 +61,7 @@ func mark(entries, timeline uint64) repair.Mark {
 	return repair.Mark{Opening: merkle.Opening{Count: entries}, TimelineNumber: timeline}
 }
 
-func TestRepairMustCoverStoredMarkAndNewerEntries(t *testing.T) {
+func TestRequiredMarksIncludeHighWaterMarkOnlyIfNewer(t *testing.T) {
 	stored := mark(3, 1)
 	for name, test := range map[string]struct {
 		stored *repair.Mark

@@ -89,8 +89,8 @@ func (o outage) prolonged(cause error, began, now time.Time) outage {
 	return outage{cause: cause, since: o.since, from: now, until: now.Add(max(pause, MinBackoff))}
 }
 
-// AdmitsAllFetches reports whether the breaker is closed. Single records may still be in backoff.
-func (b *Breaker) AdmitsAllFetches() bool {
+// IsClosed reports whether the breaker is closed. Single records may still be in backoff.
+func (b *Breaker) IsClosed() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.unreached) < BreakerThreshold

@@ -72,8 +72,8 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 		b := NewCountryState(time.Now).Breaker
 		var pause time.Duration
 		for range 50 {
-			if _, err := b.Admit(t.Context(), "keys", "bad"); err != nil || !b.AdmitsAllFetches() {
-				t.Fatalf("got %v, closed: %t; want a closed breaker", err, b.AdmitsAllFetches())
+			if _, err := b.Admit(t.Context(), "keys", "bad"); err != nil || !b.IsClosed() {
+				t.Fatalf("got %v, closed: %t; want a closed breaker", err, b.IsClosed())
 			}
 			pause = b.ReportFetchResult("keys", "bad", unreached())
 			time.Sleep(pause)
@@ -86,7 +86,7 @@ func TestOneFailingRecordDoesNotOpenBreaker(t *testing.T) {
 			time.Sleep(time.Hour)
 			b.ReportFetchResult("keys", "bad", unreached())
 		}
-		if !b.AdmitsAllFetches() {
+		if !b.IsClosed() {
 			t.Error("rare lookups of the record have opened the breaker")
 		}
 	})

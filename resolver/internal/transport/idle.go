@@ -37,7 +37,7 @@ func (n *Node) withIdleTimeout(ctx context.Context, least time.Duration, request
 		if measures {
 			n.idle.measuring = false
 		}
-		if stall.IsStallError(context.Cause(ctx)) {
+		if stall.IsUnresponsiveError(context.Cause(ctx)) {
 			n.idle.lastTimeout = time.Now()
 		}
 	}

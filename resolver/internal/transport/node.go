@@ -18,14 +18,14 @@ const (
 	waitingStall = 1500 * time.Millisecond
 )
 
-// Kind classifies a request by its expected response time.
-type Kind int
+// RequestKind classifies a request by its expected response time.
+type RequestKind int
 
 // The kinds of request.
 const (
-	Ordinary Kind = iota
-	Bulk          // the response is large, so ordinary responses overtake it on a slow link
-	LongPoll      // the request asks the node to wait, so any response may overtake it
+	Ordinary RequestKind = iota
+	Bulk                 // the response is large, so ordinary responses overtake it on a slow link
+	LongPoll             // the request asks the node to wait, so any response may overtake it
 )
 
 // Node is the transport state of one node URL, which may be a load balancer in front of several machines.
@@ -69,7 +69,7 @@ func (f *flow) isSlow() bool {
 }
 
 // flowsOf returns the flows that a request is part of, the most specific first. The caller holds n.mu.
-func (n *Node) flowsOf(kind Kind) []*flow {
+func (n *Node) flowsOf(kind RequestKind) []*flow {
 	if kind == Bulk {
 		return []*flow{&n.bulk, &n.all}
 	}
@@ -77,7 +77,7 @@ func (n *Node) flowsOf(kind Kind) []*flow {
 }
 
 // The method "received" records that a part of a response has arrived.
-func (n *Node) received(kind Kind) {
+func (n *Node) received(kind RequestKind) {
 	n.activity.Touch()
 
 	n.mu.Lock()
@@ -88,7 +88,7 @@ func (n *Node) received(kind Kind) {
 }
 
 // The method "completed" records that a whole response has arrived. The latency is the response's time to first byte.
-func (n *Node) completed(kind Kind, sent time.Time, latency time.Duration) {
+func (n *Node) completed(kind RequestKind, sent time.Time, latency time.Duration) {
 	n.country.hedges.earn()
 	n.country.attempts.earn()
 	n.country.retries.earn()
@@ -123,7 +123,7 @@ func (n *Node) hasCompletedSince(t time.Time) bool {
 }
 
 // isSlow reports whether the node is slow to respond to requests of this kind.
-func (n *Node) isSlow(kind Kind) bool {
+func (n *Node) isSlow(kind RequestKind) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.flowsOf(kind)[0].isSlow()
@@ -140,7 +140,7 @@ const (
 
 // diagnose classifies a pending request by the time of its last progress. Each duplicate already sent lengthens the
 // wait before the next one.
-func (n *Node) diagnose(kind Kind, progress time.Time, hedges int) diagnosis {
+func (n *Node) diagnose(kind RequestKind, progress time.Time, hedges int) diagnosis {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 

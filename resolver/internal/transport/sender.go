@@ -18,7 +18,7 @@ const checkEvery = 100 * time.Millisecond
 type HedgingTransport struct {
 	Node *Node
 	Next http.RoundTripper
-	Kind Kind
+	Kind RequestKind
 
 	// IdleTimeout is how long the node may be silent before this request fails. Data for any request to the node resets the
 	// timer. The timeout is extended if the node may be slow: see idle.go. 0 means no limit.
@@ -45,7 +45,7 @@ func (s HedgingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		panic(result.panicked)
 	}
 
-	if cause := context.Cause(ctx); result.err != nil && stall.IsStallError(cause) && outbound.ClassifyDNSOrProxyError(result.err) == nil {
+	if cause := context.Cause(ctx); result.err != nil && stall.IsUnresponsiveError(cause) && outbound.ClassifyDNSOrProxyError(result.err) == nil {
 		return nil, cause
 	}
 	return result.response, result.err

@@ -155,7 +155,7 @@ func TestHedgeDelayAdaptsToNodeLatency(t *testing.T) {
 	}
 }
 
-func TestOnlyFastNodeIsHedgedWithoutBudget(t *testing.T) {
+func TestHedgeBypassesExhaustedBudgetOnlyIfNodeIsFast(t *testing.T) {
 	for latency, want := range map[time.Duration]string{roundTrip: "2?", 2 * time.Second: context.DeadlineExceeded.Error()} {
 		synctest.Test(t, func(t *testing.T) {
 			node := usually(latency)

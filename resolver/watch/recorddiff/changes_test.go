@@ -174,7 +174,7 @@ func TestChangeIsReportedAgainAfterFailedDelivery(t *testing.T) {
 	}
 }
 
-func TestOpenRejectsLockedOrNewerState(t *testing.T) {
+func TestOpenRejectsLockedFileOrNewerFormat(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "state")
 	s, err := Open(path)
 	if err != nil {

@@ -84,7 +84,7 @@ func (r *run) report(title string, figure float64) {
 func (r *run) reportWrites(kind string, c measure.WriteCost) {
 	r.report(kind+"s a second", float64(c.Writes)/c.Elapsed.Seconds())
 	r.report(kind+", µs", c.PerWrite(c.CPUTime.Microseconds()))
-	r.report("Ed25519 verification beside the "+kind+"s, µs", c.Reference.Micros())
+	r.report("Ed25519 verification beside the "+kind+"s, µs", c.Reference.MeanVerifyMicros())
 	r.report(kind+", bytes to the Raft log", c.PerWrite(c.RaftLogBytes))
 	r.report(kind+", bytes to tables", c.PerWrite(c.TableBytes))
 }

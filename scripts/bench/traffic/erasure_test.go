@@ -53,7 +53,7 @@ func (r *run) erasure() error {
 	if err != nil {
 		return err
 	}
-	largest, err := r.node.Metric("dcann_scrub_largest_compaction_bytes")
+	largest, err := r.node.ReadMetric("dcann_scrub_largest_compaction_bytes")
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (r *run) scrubNow() error {
 		return err
 	}
 
-	age, err := r.node.Metric("dcann_erasure_oldest_pending_seconds")
+	age, err := r.node.ReadMetric("dcann_erasure_oldest_pending_seconds")
 	if err == nil && age > 0 {
 		return fmt.Errorf("after the scrub, an erasure has waited for %.0f s: expected none", age)
 	}

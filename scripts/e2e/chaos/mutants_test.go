@@ -10,12 +10,12 @@ import (
 	"github.com/dcann/dcann/internal/testkit/history"
 )
 
-// TestSeededBug checks that the harness reports a violation when one of the registry's safety checks is disabled.
+// TestSeededBugsAreCaught checks that the harness reports a violation when one of the registry's safety checks is disabled.
 //   - Without leadership confirmation, a leader that was frozen serves stale reads when it resumes, or rejects operations that
 //     have become valid.
 //   - Without the Raft log's fsync, a node that loses power restarts without entries that it had acknowledged. It then refuses to
 //     run, or acknowledged writes are lost.
-func TestSeededBug(t *testing.T) {
+func TestSeededBugsAreCaught(t *testing.T) {
 	// A stale response may be reported as either of two violations.
 	oldAnswer := []history.ViolationKind{history.StaleRead, history.StalerThanStated}
 

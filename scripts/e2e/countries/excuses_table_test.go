@@ -241,7 +241,7 @@ func TestHarnessStopsToleratingErrorsAfterFaultEnds(t *testing.T) {
 	}
 }
 
-func TestHarnessToleratesResolverOutageOnlyAfterChange(t *testing.T) {
+func TestHarnessToleratesFollowerErrorOnlyIfPassportChanged(t *testing.T) {
 	t.Parallel()
 	state := situationWith()
 	state.history[1].Seq = 1

@@ -108,7 +108,8 @@ func (a *attackers) stop() (done attackReport, err error) {
 	if a.process.WaitForExitCode() != 0 {
 		return done, errors.New(a.process.Describe())
 	}
-	return done, json.Unmarshal(a.output.Bytes(), &done)
+	err = json.Unmarshal(a.output.Bytes(), &done)
+	return done, err
 }
 
 // forgery returns an operation with one wrong character in its signature.

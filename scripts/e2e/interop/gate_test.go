@@ -22,7 +22,7 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 	testkit.ToolPath(t, "node")
 	modules := installModules(t)
 	dir := t.TempDir()
-	node, data := e2e.StartNode(t)
+	node, data := e2e.StartDevNode(t)
 
 	env := []string{
 		"DCANN_REGISTRY=" + node,

@@ -26,7 +26,7 @@ func TestThirdPartyDIDAndJOSEToolsWorkWithNode(t *testing.T) {
 
 	// tuf.mjs checks the root zone, and needs no node.
 	t.Log(e2e.Run(t, modules, nil, "node", "tuf.mjs", proc.DcannBinaryPath(t)))
-	url, data := e2e.StartNode(t)
+	url, data := e2e.StartDevNode(t)
 
 	var made struct {
 		Provider  string
@@ -62,7 +62,7 @@ func TestTesseraVerifiesNodeLog(t *testing.T) {
 	e2e.Run(t, "scripts/e2e/interop/tessera", nil, "go", "build", "-o", tessera)
 	checkWitnessCosignsTessera(t, tessera)
 
-	url, data := e2e.StartNode(t)
+	url, data := e2e.StartDevNode(t)
 	dcann := func(args ...string) string {
 		return e2e.Run(t, "", []string{"DCANN_REGISTRY=" + url, "DCANN_RETRY=2m"}, proc.DcannBinaryPath(t), args...)
 	}

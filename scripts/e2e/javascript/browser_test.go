@@ -21,7 +21,7 @@ import (
 func TestJavaScriptClientWorksInBrowser(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	url, data := e2e.StartNode(t)
+	url, data := e2e.StartDevNode(t)
 	key, err := os.ReadFile(filepath.Join(data, "accreditation.pem"))
 	if err != nil {
 		t.Fatal(err)

@@ -74,7 +74,7 @@ func TestJavaScriptUnitTestsPass(t *testing.T) {
 func TestJavaScriptClientWorksWithRealRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
-	url, data := e2e.StartNode(t)
+	url, data := e2e.StartDevNode(t)
 	var made struct {
 		Policy struct{ Text string }
 	}

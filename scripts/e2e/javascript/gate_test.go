@@ -32,7 +32,7 @@ func TestJavaScriptClientWorksWithRealGate(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	w := gatetest.New(t)
-	vault := w.Vault(nil)
+	vault := w.NewVault(nil)
 
 	// This server simulates a faulty gate: it never responds at /silent, and redirects all other requests.
 	faulty := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
@@ -51,7 +51,7 @@ func TestJavaScriptClientResumesDownloads(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	w := gatetest.New(t)
-	vault := w.Vault(func(c *gate.Config) {
+	vault := w.NewVault(func(c *gate.Config) {
 		c.Limits = gate.Limits{}
 		c.Limits.RequestsPerSecond = -1 // no limit
 	})
@@ -65,14 +65,14 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 	t.Parallel()
 	testkit.ToolPath(t, "node")
 	w := gatetest.New(t)
-	vault := w.Vault(func(c *gate.Config) {
+	vault := w.NewVault(func(c *gate.Config) {
 		c.Limits = gate.Limits{}
 		c.Limits.RequestsPerSecond, c.Limits.LookupsPerSecond = -1, -1 // no limits
 	})
 
 	var proxy faultproxy.Proxy
 	vault.SetHandler(proxy.WrapHandler(vault.Gate))
-	node, _ := e2e.StartNode(t)
+	node, _ := e2e.StartDevNode(t)
 	front := http.NewServeMux()
 	toNode := proxy.WrapHandler(httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(node))))
 	front.HandleFunc("/", func(response http.ResponseWriter, r *http.Request) {
@@ -102,7 +102,7 @@ func TestJavaScriptClientHandlesProxyFaults(t *testing.T) {
 // gateFixtureJSON creates a holder with a folder at the vault, and a company's grant request. It returns both as JSON for a
 // script. The parameter "faulty" is the URL of a misbehaving server, or "" if the script needs none.
 func gateFixtureJSON(t *testing.T, w *gatetest.World, vault *gatetest.Vault, faulty string) string {
-	shop := w.Company(nil)
+	shop := w.NewCompany(nil)
 	alice := w.NewPassport()
 	alice.AddStrand(vault, "purchases", registry.Granted, gatetest.Purchases)
 

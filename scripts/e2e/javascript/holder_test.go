@@ -30,7 +30,7 @@ func TestJavaScriptHolderIsCompatibleWithGoWallet(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	testkit.ToolPath(t, "node")
-	url, _ := e2e.StartNode(t)
+	url, _ := e2e.StartDevNode(t)
 	dir := t.TempDir()
 	e2e.Run(t, dir, nil, proc.DcannBinaryPath(t), "wallet", "init", "--registry", url, "--wallet", "wallet", "--sheet", "sheet.txt")
 	sheet, err := os.ReadFile(filepath.Join(dir, "sheet.txt"))

@@ -224,7 +224,7 @@ func (s *server) readUntil(t *testing.T, done *atomic.Bool, load []string) {
 func (s *server) countFound(t *testing.T, file string) (found int) {
 	t.Helper()
 	var ids []registry.ID
-	for id := range strings.FieldsSeq(s.site.Read(file)) {
+	for id := range strings.FieldsSeq(s.site.ReadFile(file)) {
 		ids = append(ids, registry.ID(id))
 	}
 

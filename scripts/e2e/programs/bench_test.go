@@ -30,7 +30,7 @@ type loadReport struct {
 func TestLoadGeneratorWorksWithRealNode(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
-	url, data := e2e.StartNode(t)
+	url, data := e2e.StartDevNode(t)
 	ids := filepath.Join(t.TempDir(), "ids")
 
 	bench := func(args ...string) (r loadReport) {

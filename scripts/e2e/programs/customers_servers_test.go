@@ -102,12 +102,12 @@ func (c *crowd) startConnector(database string) {
 	c.api = "http://" + api
 	c.Run("connector init --dir shop --name Shop --url %s --scope purchases --redirect-uri %s --webhook %s",
 		c.public, callback, application.URL)
-	c.secret = c.Read("shop/app.secret")
+	c.secret = c.ReadFile("shop/app.secret")
 
 	c.connector = &server{crowd: c, name: "connector", config: "shop/connector.yaml", data: "shop/data", database: database}
 	c.connector.process = c.NewServer("connector", "connector --config %s --http 127.0.0.1:%s --api %s",
 		c.connector.config, port, api)
-	settings := c.Read(c.connector.config)
+	settings := c.ReadFile(c.connector.config)
 	company := regexp.MustCompile(`(?m)^company: (\S+)`).FindStringSubmatch(settings)[1]
 	c.Accredit(company)
 	c.Run("prove %s", company)

@@ -253,7 +253,7 @@ func (s causeSite) useUpRecordLimit() []byte {
 // useUpStrandLimit accepts and withdraws a strand until it reaches its quota, and returns the rejected statement.
 func (s causeSite) useUpStrandLimit() []byte {
 	vault := s.RegisterProvider()
-	passport, strand := s.NewCustomer(s.node, "alice", vault)
+	passport, strand := s.CreatePassportWithStrand(s.node, "alice", vault)
 	key, err := wallet.ReadKey(s.Path("vault-sign.pem"))
 	s.Must(err)
 

@@ -60,7 +60,7 @@ func (c *mixedCluster) lead(n int) {
 }
 
 // A leader loses quorum while a follower of the other release is forwarding a write.
-func TestOutcomeIsUnknownIfMixedClusterLosesQuorum(t *testing.T) {
+func TestMixedClusterReportsUnknownWriteOutcomeOnQuorumLoss(t *testing.T) {
 	testkit.SkipIfShort(t)
 	// After it loses quorum, the leader must stay in office long enough to propose the write.
 	const flags = "--min-free 32MiB --election-timeout 2500ms"

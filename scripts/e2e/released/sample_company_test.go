@@ -110,7 +110,7 @@ func (s *site) awaitDesk() string {
 		_, err := os.Stat(s.Path("desk/link.txt"))
 		return err
 	})
-	return s.Read("desk/link.txt")
+	return s.ReadFile("desk/link.txt")
 }
 
 // openDesk checks that the clerk's notes are still there, and that the stored decisions can be submitted.

@@ -41,11 +41,11 @@ func TestOldVerifiersAcceptUpgradedRegistry(t *testing.T) {
 	}
 
 	// This command sends the provider's bundle to xb. The later acceptances have high-S signatures and no bundle.
-	first, _ := s.NewCustomer(n.xb, "first", vault)
+	first, _ := s.CreatePassportWithStrand(n.xb, "first", vault)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", first)
 	customers := []string{first}
 	for name, node := range map[string]string{"local": n.xa, "foreign": n.xb} {
-		id, digest := s.NewCustomer(node, name, vault)
+		id, digest := s.CreatePassportWithStrand(node, name, vault)
 		statement, err := registry.AcceptanceContent{Iss: registry.ID(vault), Sub: registry.ID(id), Strand: digest,
 			Accepted: new(true), Iat: time.Now().Unix()}.Sign(key, "sign-1")
 		s.Must(err)

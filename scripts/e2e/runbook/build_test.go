@@ -42,7 +42,7 @@ func newSite(t *testing.T) *sitetest.Site {
 
 const wholeProgram = "install the whole program"
 
-func TestUnavailableCommandRecommendsFullProgram(t *testing.T) {
+func TestRegistryOnlyBuildRecommendsFullBuildForAppCommands(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "gate.yaml"), "data: vault\nrevocations: journal\n")

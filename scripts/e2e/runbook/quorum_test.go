@@ -121,7 +121,7 @@ func TestVerifiersAcceptRestrictedAccreditationKey(t *testing.T) {
 	s.Run(status, "active", vault)
 	s.ExpectFailure("is restricted", status, "revoked", vault)
 
-	customer, _ := s.NewCustomer(c.nodes[0], "customer", vault)
+	customer, _ := s.CreatePassportWithStrand(c.nodes[0], "customer", vault)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", customer)
 	s.AwaitResponseContaining(c.resolver+"/v1/records/"+customer, "https://vault.example/s/1/")
 	s.Run("passport check %s", customer)

@@ -61,7 +61,7 @@ func startProduction(t *testing.T) *production {
 	// Move the connector from its file to PostgreSQL, by restoring its backup there.
 	line := p.StopServer("connector", syscall.SIGKILL)
 	p.Must(os.Remove(p.Path("connector/data/connector.db")))
-	p.WriteFile("connector/connector.yaml", p.Read("connector/connector.yaml")+"\nstore: "+p.databases[1])
+	p.WriteFile("connector/connector.yaml", p.ReadFile("connector/connector.yaml")+"\nstore: "+p.databases[1])
 
 	restored := proc.Run(t, p.Command("connector restore --config connector/connector.yaml connector.backup"))
 	p.Must(restored.Err())

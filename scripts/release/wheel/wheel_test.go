@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-func TestPythonVersion(t *testing.T) {
+func TestGoVersionIsConvertedToPEP440(t *testing.T) {
 	for version, want := range map[string]string{
 		"v1.2.3":                                     "1.2.3",
 		"v1.2.3-rc.1":                                "1.2.3rc1",

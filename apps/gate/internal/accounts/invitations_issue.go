@@ -102,10 +102,10 @@ func (is *Invitations) FindByCode(t *rows.Txn, code string, expected InvitationR
 	return row.toAPI(hash, is.Now()), found, nil
 }
 
-// MatchEarlierInvitation looks up the account named by r.Profile.Label. It returns the invitation that an earlier bulk run issued
-// for that account, if the invitation is open or redeemed. It also marks the account as seen in the current run. It fails if the
-// account appears twice in the current run, or if the invitation differs from r.
-func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, bulkRunID string) (_ Invitation, found bool, _ error) {
+// ReuseInvitationFromEarlierRun looks up the account named by r.Profile.Label. It returns the invitation that an earlier bulk run
+// issued for that account, if the invitation is open or redeemed. It also marks the account as seen in the current run. It fails
+// if the account appears twice in the current run, or if the invitation differs from r.
+func (is *Invitations) ReuseInvitationFromEarlierRun(t *rows.Txn, r InvitationRequest, bulkRunID string) (_ Invitation, found bool, _ error) {
 	last, row, found := is.latestOf(t, r.Profile.Label)
 	if !found {
 		return Invitation{}, false, nil
@@ -128,7 +128,7 @@ func (is *Invitations) MatchEarlierInvitation(t *rows.Txn, r InvitationRequest, 
 	return earlier, true, nil
 }
 
-// ExistsForAccountLabel reports whether MatchEarlierInvitation would find an invitation for this label. It writes nothing.
+// ExistsForAccountLabel reports whether ReuseInvitationFromEarlierRun would find an invitation for this label. It writes nothing.
 func (is *Invitations) ExistsForAccountLabel(t *rows.Txn, label string) bool {
 	_, _, found := is.latestOf(t, label)
 	return found
@@ -145,7 +145,7 @@ func (is *Invitations) latestOf(t *rows.Txn, label string) (last listedAccount, 
 
 // CheckFolderNotReserved returns an error if an open invitation carries this folder, one of its parents, or a folder inside it.
 func (is *Invitations) CheckFolderNotReserved(t *rows.Txn, folder string) error {
-	for above := range rows.PathPrefixes(folder + "/") {
+	for above := range rows.CandidateFolderPaths(folder + "/") {
 		if err := is.checkEntry(t, folder, above); err != nil {
 			return err
 		}

@@ -105,7 +105,7 @@ func readVersion(t *rows.Txn, key, blob string) (v FileVersion, holder registry.
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
 	}
-	for path := range rows.PathPrefixes(route) {
+	for path := range rows.CandidateFolderPaths(route) {
 		if p := (rows.Folder{}); t.Get(rows.PrefixStrandFolder+path, &p) {
 			v.Path = path
 			v.Name = route[len(path)+1:]

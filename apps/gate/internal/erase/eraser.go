@@ -126,10 +126,10 @@ func (er *Eraser) removeData(ctx context.Context, deleter *files.Deleter, passpo
 	return er.Lookups.RemoveFromCaches(passport)
 }
 
-// EraseUnknown erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's
-// reserved folders, and queues the passport's orphaned files for deletion. If scanForOrphans is set, EraseUnknown first scans for
-// such files, and queues nothing if there are none.
-func (er *Eraser) EraseUnknown(ctx context.Context, passport registry.ID, scanForOrphans bool) (hadData bool, _ error) {
+// EraseNonCustomer erases a passport that is not a customer in the store, for example after a rollback. It deletes the passport's
+// reserved folders, and queues the passport's orphaned files for deletion. If scanForOrphans is set, EraseNonCustomer first scans
+// for such files, and queues nothing if there are none.
+func (er *Eraser) EraseNonCustomer(ctx context.Context, passport registry.ID, scanForOrphans bool) (hadData bool, _ error) {
 	hadData, err := er.deleteReservedFolders(ctx, er.Deleter.ForOperatorRequest(), passport)
 	if err != nil {
 		return hadData, err
@@ -160,8 +160,8 @@ func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 	return er.Deleter.ForOperatorRequest().CheckDeletionAllowed(ctx)
 }
 
-// CleanFiles deletes the orphans of all erased customers now.
-func (er *Eraser) CleanFiles(ctx context.Context) error {
+// DeleteOrphansOfErasedCustomers deletes the orphans of all erased customers now.
+func (er *Eraser) DeleteOrphansOfErasedCustomers(ctx context.Context) error {
 	return er.Cleanup.with(er.Deleter.ForOperatorRequest()).CleanQueuedErasuresNow(ctx, rows.PrefixErasedFiles)
 }
 

@@ -25,7 +25,7 @@ func (c *LeftoverDataCleaner) origins(ctx context.Context, batch erasureBatch) (
 		switch {
 		case w.Customer == "", w.Replayed && c.Deleter.UsesUpstream(): // a replay never contacts an upstream
 		case lostWrites && w.Period == "":
-			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: erase her again",
+			c.Log.Warn("the store was restored during the search for a customer's orphans, so they stay: repeat the erasure",
 				"customer", w.Customer)
 		case lostWrites:
 			set.Add(w.Customer, w.Period)

@@ -34,7 +34,7 @@ type AppendLimits struct{ Files, Bytes int64 }
 // LocateFile returns the file or subfolder that filePath names in one of the holder's own folders.
 func (fs *Service) LocateFile(ctx context.Context, holder registry.ID, filePath string) (location rows.FileLocation, _ error) {
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
-		for path := range rows.PathPrefixes(filePath) {
+		for path := range rows.CandidateFolderPaths(filePath) {
 			if _, ok := t.FolderOf(holder, path); ok {
 				location, err = rows.LocateFile(holder, path, filePath)
 				return err
@@ -121,13 +121,13 @@ func (fs *Service) addWithReceipt(ctx context.Context, a *grants.Access, at rows
 	return receipt, err
 }
 
-// Remove permanently removes the file at filePath, whichever holder owns it.
-func (fs *Service) Remove(ctx context.Context, filePath string) error {
+// RemoveFilePermanently permanently removes the file at filePath, whichever holder owns it.
+func (fs *Service) RemoveFilePermanently(ctx context.Context, filePath string) error {
 	var at rows.FileLocation
 	filePath = strings.TrimPrefix(filePath, "/")
 
 	err := fs.Store.View(ctx, func(t *rows.Txn) (err error) {
-		for path := range rows.PathPrefixes(filePath) {
+		for path := range rows.CandidateFolderPaths(filePath) {
 			if p := (rows.Folder{}); t.Get(rows.PrefixStrandFolder+path, &p) {
 				at, err = rows.LocateFile(p.Holder, path, filePath)
 				return err

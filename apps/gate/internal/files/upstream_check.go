@@ -130,9 +130,9 @@ func (u UpstreamFolders) RecordWhetherFolderExists(ctx context.Context, target r
 	})
 }
 
-// RecordWhetherFirstFoldersExist calls RecordWhetherFolderExists for the first few customers' folders. This initialises a store from an
+// SeedDataLossCheck calls RecordWhetherFolderExists for the first few customers' folders. This initialises a store from an
 // earlier release, which recorded no upstream folders.
-func (u UpstreamFolders) RecordWhetherFirstFoldersExist(ctx context.Context) {
+func (u UpstreamFolders) SeedDataLossCheck(ctx context.Context) {
 	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordWhetherFolderExists
 	for _, e := range first {
 		const expected = true

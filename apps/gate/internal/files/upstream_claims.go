@@ -51,7 +51,7 @@ func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.
 // parents.
 func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	dir := ""
-	for wanted := range rows.PathPrefixes(alias + "/") {
+	for wanted := range rows.CandidateFolderPaths(alias + "/") {
 		matches := func(path string) bool { return rows.UpstreamFolderAlias(strings.TrimSuffix(path, "/")) == wanted }
 		var err error
 		dir, err = u.Vault.FindFolder(ctx, dir, matches)

@@ -104,10 +104,10 @@ func (ps *Service) EachFolder(ctx context.Context, filter FolderFilter, fn func(
 	return err
 }
 
-// RequireActivePassport returns an error unless the registry proves that the passport is active. No proof is needed if the
-// passport already has the folder. This exception lets the provider confirm a folder's owner even if the passport is closed.
-// After a restore, an erasure may need that confirmation.
-func (ps *Service) RequireActivePassport(ctx context.Context, passport registry.ID, folder string) error {
+// RequireActivePassportOrFolderOwner returns an error unless the registry proves that the passport is active. No proof is needed
+// if the passport already has the folder. This exception lets the provider confirm a folder's owner even if the passport is
+// closed. After a restore, an erasure may need that confirmation.
+func (ps *Service) RequireActivePassportOrFolderOwner(ctx context.Context, passport registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(passport)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
 	}
@@ -261,8 +261,8 @@ func (ps *Service) folderAt(ctx context.Context, path string) (p rows.Folder, _ 
 	return p, err
 }
 
-// RemoveAt removes the folder with this path or upstream location, together with its files.
-func (ps *Service) RemoveAt(ctx context.Context, folderPath string) error {
+// RemoveByPath removes the folder with this path or upstream location, together with its files.
+func (ps *Service) RemoveByPath(ctx context.Context, folderPath string) error {
 	p, err := ps.folderAt(ctx, folderPath)
 	if err != nil {
 		return err
@@ -345,7 +345,7 @@ func errLeftovers(folder string) error {
 func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound
-		for _, c := range t.FindOverlappingReservations(folder) {
+		for _, c := range t.FindOverlappingReservedClaims(folder) {
 			if c.Folder != rows.UpstreamFolderAlias(folder) || checkFolder(folder) != nil {
 				continue
 			}

@@ -300,7 +300,7 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 			journal.RecordFolderClaim(t, t.ClaimOnFolder(p.Holder, t.UpstreamFolderName(p.Path)), rows.ClaimLeftovers, ps.Now())
 		}
 		if by == journal.DeletedByProvider {
-			trash.MarkCustomerRemoved(t, p.Holder)
+			trash.MarkRemovedIfNoFolders(t, p.Holder)
 		}
 		return nil
 	})

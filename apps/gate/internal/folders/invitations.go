@@ -129,7 +129,7 @@ func (ps *Service) invite(t *rows.Txn, b InvitationBatch, r checkedRequest) Invi
 		return InvitationResult{}
 	}
 	if b.Run != "" {
-		if earlier, found, err := ps.Invitations.MatchEarlierInvitation(t, r.InvitationRequest, b.Run); found {
+		if earlier, found, err := ps.Invitations.ReuseInvitationFromEarlierRun(t, r.InvitationRequest, b.Run); found {
 			return InvitationResult{Invitation: earlier, Refusal: err}
 		}
 	}

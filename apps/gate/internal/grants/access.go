@@ -97,9 +97,9 @@ func (ac *AccessChecker) Authorize(ctx context.Context, grantName grant.Name, to
 		maxAge = lookups.MaxProofAge
 	}
 
-	provider, _ := ac.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
+	provider, _ := ac.Provider.LookUpRecord(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.PartyIfFresh(maxAge, f.Now)
-	f.Holder = ac.Lookups.LookUpNoOlderThanAccount(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
+	f.Holder = ac.Lookups.LookUpAtLeastStoredVersion(ctx, content.Iss, holder).PartyIfFresh(maxAge, f.Now)
 	if !content.Open() {
 		company := ac.Lookups.LookUp(ctx, content.Grantee.ID)
 		f.Grantee = ac.Lookups.RefreshIfEpochBelow(ctx, company, content.Grantee.Epoch).PartyIfFresh(maxAge, f.Now)
@@ -136,7 +136,7 @@ const maxOpenGrants = 8
 func (ac *AccessChecker) AuthorizeAnonymousRead(ctx context.Context, filePath string) (*Access, error) {
 	var open []rows.KeyValue[rows.RawValue]
 	err := ac.Store.View(ctx, func(t *rows.Txn) error {
-		for path := range rows.PathPrefixes(filePath) {
+		for path := range rows.CandidateFolderPaths(filePath) {
 			if len(open) == 0 && registry.ValidPath(path) {
 				open = rows.Scan[rows.RawValue](t, rows.PrefixOpenGrant+path+" ", "", maxOpenGrants)
 			}

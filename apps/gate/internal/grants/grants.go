@@ -108,7 +108,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.ClientSource, ho
 		return d, nil, err
 	}
 
-	provider, _ := gs.Provider.Record(ctx) // grant.Check reports an inactive or unproved provider
+	provider, _ := gs.Provider.LookUpRecord(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.PartyIfFresh(lookups.MaxProofAge, now)}
 

@@ -218,7 +218,7 @@ func endingReceipt(d grant.Deposit) grant.ReceiptContent {
 // record. That happens after the provider has replaced its key, for example. The result is false if the record is unavailable or
 // lacks the gate's current key, since a new signature would not help then.
 func (gs *Service) needsResigning(ctx context.Context, receipt string) bool {
-	p, recordErr := gs.Provider.Record(ctx)
+	p, recordErr := gs.Provider.LookUpRecord(ctx)
 	r, err := grant.ParseReceipt(receipt)
 	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }

@@ -118,9 +118,9 @@ func NewEntry(folder rows.Folder, kind EntryKind, fileName string) Entry {
 	return e
 }
 
-// NextAccountCounter increments an account's counter and returns it. The counter is at least the current time in microseconds, so
-// it keeps rising after a rollback of the store.
-func NextAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
+// IncrementAccountCounter increments an account's counter and returns it. The counter is at least the current time in
+// microseconds, so it keeps rising after a rollback of the store.
+func IncrementAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 	a := t.Account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
 	t.PutAccount(holder, a)
@@ -131,7 +131,7 @@ func NextAccountCounter(t *rows.Txn, holder registry.ID, now time.Time) int64 {
 // account's lock. The call writes the account's row, so the caller must reload the account before changing it.
 func QueueEntryWithNextCounter(t *rows.Txn, holder registry.ID, now time.Time, e Entry) int64 {
 	if e.Kind != EntryEndGrant {
-		e.Counter = NextAccountCounter(t, holder, now)
+		e.Counter = IncrementAccountCounter(t, holder, now)
 	}
 	QueueEntry(t, e)
 	return e.Counter

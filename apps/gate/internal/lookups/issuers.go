@@ -55,7 +55,7 @@ func (s *IssuerSelector) IssuerForRequest(r *http.Request) Issuer {
 	isMetadata := strings.HasPrefix(path, vault.WellKnown)
 	if isMetadata {
 		// This call refreshes the issuers. Ignore its error, because the gate serves metadata even if its provider is inactive.
-		_, _ = s.provider.Record(r.Context())
+		_, _ = s.provider.LookUpRecord(r.Context())
 	}
 
 	chosen := chooseIssuer(s.served(), host, path)

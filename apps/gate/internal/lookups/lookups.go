@@ -230,10 +230,10 @@ func (ps *Resolver) LookUpFresh(ctx context.Context, id registry.ID) *ResolvedRe
 	return ps.LookUp(ctx, id)
 }
 
-// LookUpNoOlderThanAccount is like LookUp, but never returns a record older than the version stored in the given account. That
+// LookUpAtLeastStoredVersion is like LookUp, but never returns a record older than the version stored in the given account. That
 // version is the newest that any of the provider's gates has seen. An older record could still list a key that the owner has
 // since removed.
-func (ps *Resolver) LookUpNoOlderThanAccount(ctx context.Context, id registry.ID, account rows.Account) *ResolvedRecord {
+func (ps *Resolver) LookUpAtLeastStoredVersion(ctx context.Context, id registry.ID, account rows.Account) *ResolvedRecord {
 	p := ps.LookUp(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.IsOlderThanStoredVersion(account) }
 	if !behind() {

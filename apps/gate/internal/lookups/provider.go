@@ -57,8 +57,8 @@ func newProvedIdentity(stored rows.Identity, signer jws.Signer, asOf time.Time) 
 // Identity returns the gate's issuer and key id. It is nil until the provider's record has been proved once.
 func (pv *Provider) Identity() *ProvedIdentity { return pv.self.Load() }
 
-// RestoreIdentity sets the identity that the gate stored in its last run. The first proved record replaces it.
-func (pv *Provider) RestoreIdentity(stored rows.Identity) {
+// SetIdentityFromLastRun sets the identity that the gate stored in its last run. The first proved record replaces it.
+func (pv *Provider) SetIdentityFromLastRun(stored rows.Identity) {
 	pv.self.Store(newProvedIdentity(stored, pv.Key, time.Time{}))
 }
 
@@ -91,15 +91,15 @@ func (pv *Provider) NowUpperBound() time.Time {
 
 // RequireKnownIdentity tries to prove the provider's record, and returns an error if the identity is still unknown.
 func (pv *Provider) RequireKnownIdentity(ctx context.Context) error {
-	if _, err := pv.Record(ctx); pv.Identity() == nil {
+	if _, err := pv.LookUpRecord(ctx); pv.Identity() == nil {
 		return err
 	}
 	return nil
 }
 
-// Record returns the provider's record, and updates the gate's identity from it. It returns an error if the gate may not act for
-// the provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
-func (pv *Provider) Record(ctx context.Context) (*ResolvedRecord, error) {
+// LookUpRecord returns the provider's record, and updates the gate's identity from it. It returns an error if the gate may not
+// act for the provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
+func (pv *Provider) LookUpRecord(ctx context.Context) (*ResolvedRecord, error) {
 	p := pv.Lookups.LookUp(ctx, pv.ID)
 	if p.Unproved != nil {
 		return p, p.Unproved
@@ -125,7 +125,7 @@ func (pv *Provider) RefreshRecord(ctx context.Context) {
 	if pv.Lookups.LookUp(ctx, pv.ID).OrgStatus == registry.OrgPending || pv.awaitsKey() {
 		pv.Lookups.LookUpFresh(ctx, pv.ID)
 	}
-	_, _ = pv.Record(ctx)
+	_, _ = pv.LookUpRecord(ctx)
 
 	p := pv.LastProvedRecord()
 	if p == nil {
@@ -140,7 +140,7 @@ func (pv *Provider) RefreshRecord(ctx context.Context) {
 
 // RequireActive returns an error unless the provider is proved to be active now.
 func (pv *Provider) RequireActive(ctx context.Context) error {
-	p, err := pv.Record(ctx)
+	p, err := pv.LookUpRecord(ctx)
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ const retryJobAfter = 10 * time.Minute
 func (m *Sweeper) RunAllDueMaintenance(ctx context.Context) error {
 	// Refresh the provider's record, and with it the time of the last registry proof. If the refresh fails, the jobs that depend
 	// on that time wait.
-	_, _ = m.Provider.Record(ctx)
+	_, _ = m.Provider.LookUpRecord(ctx)
 
 	month, err := m.Meter.MonthDueForStorageScan(ctx)
 	if month != "" {

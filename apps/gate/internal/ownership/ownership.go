@@ -189,7 +189,7 @@ func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 func promoteStore(t *rows.Txn, storeID, journal string) {
 	branch := branchOf(t, storeID, journal)
 	t.Delete(rows.KeyCopy)
-	rollback.AddStoreOwners(t, storeID, journal, branch)
+	rollback.PutStoreOwners(t, storeID, journal, branch)
 }
 
 // DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. Such a copy lists the

@@ -208,7 +208,7 @@ func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
 			r.trash.DeleteFolder(t, current, last.Version)
 			if last.Version == journal.DeletedByProvider { // the provider deleted the folder, not its holder
-				trash.MarkCustomerRemoved(t, current.Holder)
+				trash.MarkRemovedIfNoFolders(t, current.Holder)
 			}
 		case last.Kind == journal.EntryUndelete && current.Deleted != "":
 			r.trash.UndeleteFolder(t, current)

@@ -55,8 +55,8 @@ func DatabaseCopyName(t *rows.Txn, storeID string) string {
 	return ""
 }
 
-// AddStoreOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
-func AddStoreOwners(t *rows.Txn, storeID, journalID, databaseCopyName string) {
+// PutStoreOwners stores the list of owners: the gate with this journal, and all gates that have run on the store.
+func PutStoreOwners(t *rows.Txn, storeID, journalID, databaseCopyName string) {
 	all := append(knownJournals(t), journalID)
 	slices.Sort(all)
 	t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: slices.Compact(all), Branch: databaseCopyName})
@@ -73,7 +73,7 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 // gate with a heartbeat counts as an owner. Writing the heartbeat first could then wrongly make this gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
-		AddStoreOwners(t, storeID, journal, DatabaseCopyName(t, storeID))
+		PutStoreOwners(t, storeID, journal, DatabaseCopyName(t, storeID))
 	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}

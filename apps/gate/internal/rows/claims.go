@@ -44,7 +44,7 @@ func (c FolderClaim) IsInForce() bool { return c.State != "" && c.State != Claim
 // contains the second.
 func UpstreamFolderAlias(folder string) string {
 	var hashes []string
-	for above := range PathPrefixes(folder + "/") {
+	for above := range CandidateFolderPaths(folder + "/") {
 		hashes = append(hashes, HashedAlias("folder", above))
 	}
 	return strings.Join(hashes, "/")
@@ -79,11 +79,11 @@ func (t *Txn) FolderClaimsOf(passport registry.ID) (held []FolderClaim) {
 	return held
 }
 
-// FindOverlappingReservations returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
-func (t *Txn) FindOverlappingReservations(upstreamFolder string) (claims []FolderClaim) {
+// FindOverlappingReservedClaims returns the reserved claims on this upstream folder, on its parents, and on folders inside it.
+func (t *Txn) FindOverlappingReservedClaims(upstreamFolder string) (claims []FolderClaim) {
 	alias := UpstreamFolderAlias(upstreamFolder)
 	prefixes := []string{alias + "/"}
-	for above := range PathPrefixes(alias) {
+	for above := range CandidateFolderPaths(alias) {
 		prefixes = append(prefixes, above+"//")
 	}
 
@@ -98,7 +98,7 @@ func (t *Txn) FindOverlappingReservations(upstreamFolder string) (claims []Folde
 // ConflictingClaim returns a reserved claim that overlaps an upstream folder. It ignores the passport's own claim on exactly that
 // folder.
 func (t *Txn) ConflictingClaim(passport registry.ID, upstreamFolder string) (_ FolderClaim, found bool) {
-	for _, c := range t.FindOverlappingReservations(upstreamFolder) {
+	for _, c := range t.FindOverlappingReservedClaims(upstreamFolder) {
 		if c.Customer != PassportAlias(passport) || c.Folder != UpstreamFolderAlias(upstreamFolder) {
 			return c, true
 		}

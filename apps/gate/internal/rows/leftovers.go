@@ -50,7 +50,7 @@ func (t *Txn) HasLeftoverFilesFromMove(folder Folder) bool {
 // leftovers.
 func (t *Txn) FindOverlappingLeftoverFolder(folder string) (ownerAlias, leftoverFolder string) {
 	var candidates []string
-	for above := range PathPrefixes(folder + "/") {
+	for above := range CandidateFolderPaths(folder + "/") {
 		candidates = append(candidates, above)
 	}
 	for _, e := range Scan[RawValue](t, PrefixReserved+folder+"/", "", PageSize) {

@@ -34,9 +34,9 @@ func LocateFile(holder registry.ID, folderPath, filePath string) (FileLocation, 
 	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
-// PathPrefixes returns each prefix of filePath that could be a strand's folder path. Such a path has up to four segments. Strands'
-// folders are never nested, so at most one of the prefixes matches a folder.
-func PathPrefixes(filePath string) iter.Seq[string] {
+// CandidateFolderPaths returns each prefix of filePath that could be a strand's folder path. Such a path has up to four segments.
+// Strands' folders are never nested, so at most one of the prefixes matches a folder.
+func CandidateFolderPaths(filePath string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0
 		for end := 0; end < len(filePath) && segments < 4; end++ {
@@ -69,7 +69,7 @@ func (t *Txn) UpstreamFolderName(folderPath string) string {
 // IsUpstreamFolderInUse reports whether a strand uses this upstream folder, one of its parents, or a folder inside it.
 func (t *Txn) IsUpstreamFolderInUse(folder string) bool {
 	for _, prefix := range []string{PrefixStrandFolder, PrefixFolderPath} {
-		for above := range PathPrefixes(folder + "/") {
+		for above := range CandidateFolderPaths(folder + "/") {
 			if t.Get(prefix+above, new(RawValue)) {
 				return true
 			}

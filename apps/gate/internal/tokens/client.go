@@ -124,7 +124,7 @@ func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.ClientSource
 		caller.ResolvedRecord = tk.Lookups.LookUpFresh(ctx, token.client)
 	}
 	if caller.ResolvedRecord == nil || caller.IsOlderThanStoredVersion(caller.Account) {
-		caller.ResolvedRecord = tk.Lookups.LookUpNoOlderThanAccount(ctx, token.client, caller.Account)
+		caller.ResolvedRecord = tk.Lookups.LookUpAtLeastStoredVersion(ctx, token.client, caller.Account)
 	}
 
 	keys := caller.PartyIfFresh(lookups.MaxProofAge, tk.Now())

@@ -187,7 +187,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a 
 	// If a company has an account, check its assertion against the cached record first. A holder's record is always fetched anew,
 	// so that the gate rejects a thief as soon as the holder has replaced the stolen key and signed in.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.Lookups.LookUpNoOlderThanAccount(ctx, a.Client, known)); err == nil {
+		if key, err := verify(tk.Lookups.LookUpAtLeastStoredVersion(ctx, a.Client, known)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
@@ -205,7 +205,7 @@ func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a 
 	// The address is rate-limited, so fall back to the cached record. That works only for a client with an account.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.Lookups.LookUpNoOlderThanAccount(ctx, a.Client, known))
+		key, err := verify(tk.Lookups.LookUpAtLeastStoredVersion(ctx, a.Client, known))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}

@@ -62,7 +62,7 @@ func (tr *Bin) ReplaceFile(t *rows.Txn, target rows.FileLocation, newFile *rows.
 		}
 		counter = journal.QueueEntryWithNextCounter(t, target.Holder, tr.Now(), entry)
 	} else if newFile != nil && newFile.Act == 0 { // a new version, not an undeleted one
-		newFile.Counter = journal.NextAccountCounter(t, target.Holder, tr.Now())
+		newFile.Counter = journal.IncrementAccountCounter(t, target.Holder, tr.Now())
 	}
 
 	tr.ReplaceFileWithoutJournal(t, target, newFile, withTrashChange, counter)
@@ -111,8 +111,8 @@ func (tr *Bin) DeleteFolder(t *rows.Txn, folder rows.Folder, cause string) {
 	accounts.MarkAwayIfNoFolders(t, folder.Holder, time.UnixMicro(folder.Act)) // a customer without folders has left the vault
 }
 
-// MarkCustomerRemoved flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
-func MarkCustomerRemoved(t *rows.Txn, holder registry.ID) {
+// MarkRemovedIfNoFolders flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
+func MarkRemovedIfNoFolders(t *rows.Txn, holder registry.ID) {
 	if a := t.Account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
 		t.PutAccount(holder, a)

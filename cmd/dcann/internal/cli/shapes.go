@@ -53,8 +53,8 @@ func (f *ShapeFlags) AddTo(flags *pflag.FlagSet, shapeFlagHelp string) {
 	flags.Var(&f.since, "since", "with --shape: limit to records from this month on, such as 2026-01 (default: all)")
 }
 
-// Read validates the flags, and returns the shapes' names, their classes and the month of --since. Any error is a usage error.
-func (f *ShapeFlags) Read() (shapeNames, classes []string, sinceMonth string, _ error) {
+// Parse validates the flags, and returns the shapes' names, their classes and the month of --since. Any error is a usage error.
+func (f *ShapeFlags) Parse() (shapeNames, classes []string, sinceMonth string, _ error) {
 	dated := false
 	for _, typed := range f.typed {
 		s, err := ParseShape(typed)

@@ -14,12 +14,12 @@ import (
 
 // noCommand returns an error saying that words[0] is not a subcommand of c.
 func noCommand(c *cobra.Command, words []string) error {
-	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], SuggestCommand(c, words))
+	return errtag.Usagef("%s has no command %q: see %[1]s --help%[3]s", c.CommandPath(), words[0], FormatCommandSuggestions(c, words))
 }
 
-// SuggestCommand returns an error message suffix that suggests commands for the unknown name in args[0]. It first looks for that
-// exact name in c's subgroups, and then for a similar name among c's own subcommands.
-func SuggestCommand(c *cobra.Command, args []string) string {
+// FormatCommandSuggestions returns an error message suffix that suggests commands for the unknown name in args[0]. It first looks
+// for that exact name in c's subgroups, and then for a similar name among c's own subcommands.
+func FormatCommandSuggestions(c *cobra.Command, args []string) string {
 	if len(args) == 0 {
 		return ""
 	}

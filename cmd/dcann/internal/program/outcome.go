@@ -37,7 +37,7 @@ func (s *Session) RejectUnusedPassphrase(advice string, keyFilesToRead ...string
 		return nil
 	}
 	for _, name := range keyFilesToRead {
-		file, _ := s.Keyring().KeyPath(name)
+		file, _ := s.Keyring().ResolveKeyPath(name)
 		if key, _ := keyring.ReadWithoutDecrypting(file); key.Encrypted {
 			return nil
 		}

@@ -64,8 +64,8 @@ func (p *Progress) ClearLine() {
 // FormatBytes returns n as text, with a unit and at most one decimal place.
 func FormatBytes(n int64) string { return bytesize.Format(n) }
 
-// Reader wraps r so that reads update the progress. Pass a totalBytes of 0 or less if it is unknown.
-func (p *Progress) Reader(r io.Reader, totalBytes int64) io.Reader {
+// WrapReader wraps r so that reads update the progress. Pass a totalBytes of 0 or less if it is unknown.
+func (p *Progress) WrapReader(r io.Reader, totalBytes int64) io.Reader {
 	if p.w == nil {
 		return r
 	}

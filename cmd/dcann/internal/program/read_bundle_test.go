@@ -18,7 +18,7 @@ func TestOversizedGrantFileIsRejectedBeforeFullRead(t *testing.T) {
 	}
 }
 
-func TestBundleOfManyPagesIsReadWhole(t *testing.T) {
+func TestMultiPageBundleIsReadInFull(t *testing.T) {
 	t.Parallel()
 	pages := strings.Repeat(`{"page":"`+strings.Repeat("A", proof.MaxBundle/2)+"\"}\n", 5)
 	text, err := readBundleOrGrant(strings.NewReader("\ufeff"+strings.ReplaceAll(pages, "\n", "\r\n")), "f")

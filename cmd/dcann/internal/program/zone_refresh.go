@@ -60,7 +60,8 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 	}
 }
 
-// StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. FollowZone reports any error.
+// StartZoneRefresh starts refreshing the root zone in the background, if a zone is configured. AwaitZoneFollower reports any
+// error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
 // AwaitZoneRefresh waits for a refresh in progress to end, and ignores the result. Commands that write call this method, because
@@ -89,9 +90,9 @@ func (s *Session) CachedZoneFollower() *federation.Follower {
 	return refresh.follower
 }
 
-// FollowZone waits for the zone refresh, and returns the root zone's follower. If the refresh fails but the wallet directory has
-// a cached zone, FollowZone warns and uses the cached zone. The error can be ErrNoZone.
-func (s *Session) FollowZone(ctx context.Context) (*federation.Follower, error) {
+// AwaitZoneFollower waits for the zone refresh, and returns the root zone's follower. If the refresh fails but the wallet
+// directory has a cached zone, AwaitZoneFollower warns and uses the cached zone. The error can be ErrNoZone.
+func (s *Session) AwaitZoneFollower(ctx context.Context) (*federation.Follower, error) {
 	refresh, err := s.beginZone()
 	if err != nil {
 		return nil, err

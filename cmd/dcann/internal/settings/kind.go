@@ -62,8 +62,8 @@ type Kind struct {
 	HasAcceptLossFlag bool
 }
 
-// Reader reads the settings that are specific to one kind of server. Its methods are called in the order listed.
-type Reader interface {
+// RoleSettings reads the settings that are specific to one kind of server. Its methods are called in the order listed.
+type RoleSettings interface {
 	// Add adds the server's own flags to Settings.Flags.
 	Add(*Settings)
 	// Check validates the settings without opening any file.
@@ -74,7 +74,7 @@ type Reader interface {
 
 // HTTPServerRole is the server-specific part of a server that runs on the shared server.HTTP runtime.
 type HTTPServerRole interface {
-	Reader
+	RoleSettings
 	// Open opens the server's data. The data directory is already locked, and the listener is bound. The context ends when the
 	// server stops.
 	Open(context.Context, *ServerEnv) (*server.Parts, error)
@@ -83,7 +83,7 @@ type HTTPServerRole interface {
 // StandaloneServer is a server that manages its own listeners, such as a node. It adds all its flags itself, and its Check method
 // fills in the Settings.
 type StandaloneServer interface {
-	Reader
+	RoleSettings
 	Open(context.Context, *Settings, *server.Process) (server.Server, error)
 }
 
@@ -182,8 +182,8 @@ func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, 
 	})
 }
 
-// Unit returns the systemd unit for a server with this configuration file, whose path must be absolute.
-func (k Kind) Unit(session *program.Session, configFile string) (SystemdUnit, error) {
+// BuildSystemdUnit returns the systemd unit for a server with this configuration file, whose path must be absolute.
+func (k Kind) BuildSystemdUnit(session *program.Session, configFile string) (SystemdUnit, error) {
 	s := k.NewSettings(session)
 	_ = s.Flags.Set("config", configFile) // cannot fail for a string flag
 	if err := s.read(); err != nil {

@@ -18,8 +18,8 @@ import (
 type Settings struct {
 	Session *program.Session
 	Flags   *pflag.FlagSet
-	Args    []string // positional command-line arguments
-	Role    Reader   // an HTTPServerRole or a StandaloneServer
+	Args    []string     // positional command-line arguments
+	Role    RoleSettings // an HTTPServerRole or a StandaloneServer
 
 	// Service holds the data directory and the public address. Role.Check may clear Service.HTTP, so that the server does not
 	// listen.

@@ -16,8 +16,8 @@ import (
 // leader.
 const recoveryPeriod = 5 * time.Second
 
-// Result is the latest result of one health check.
-type Result struct {
+// CheckResult is the latest result of one health check.
+type CheckResult struct {
 	Ability wire.Ability
 	grade   wire.Fitness // the node's grade if the check fails
 	err     error        // nil if the check passes
@@ -47,21 +47,21 @@ func (a Assessment) PublicWarning(fault wire.HealthFault) error {
 // HasOnlyClearedFaults reports whether the node's only faults are recently cleared ones.
 func (a Assessment) HasOnlyClearedFaults() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
 
-// pastFailure is the latest failure of a check that has Result.lingers set.
+// pastFailure is the latest failure of a check that has CheckResult.lingers set.
 type pastFailure struct {
 	err error
 	at  time.Time
 }
 
 // assess decides how healthy a node is, from the current results of its checks and from their past failures.
-func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) Assessment {
+func assess(results []CheckResult, past map[wire.Ability]pastFailure, now time.Time) Assessment {
 	a := Assessment{errs: map[wire.Ability]error{}}
 	for _, r := range firstFailures(results) {
 		a.Active = append(a.Active, NewFault(r.Ability, r.grade, errtext.TextWithPrivateDetails(r.err)))
 		a.errs[r.Ability] = r.err
 	}
 
-	storeFailures := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Ability != wire.AbilityStore || r.err == nil })
+	storeFailures := slices.DeleteFunc(slices.Clone(results), func(r CheckResult) bool { return r.Ability != wire.AbilityStore || r.err == nil })
 	a.OnlyBehind = len(storeFailures) == 1 && storeFailures[0].backlog
 
 	for _, r := range results {
@@ -76,10 +76,10 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 }
 
 // firstFailures returns the first failed result of each ability.
-func firstFailures(results []Result) []Result {
-	var failures []Result
+func firstFailures(results []CheckResult) []CheckResult {
+	var failures []CheckResult
 	for _, r := range results {
-		sameAbility := func(other Result) bool { return other.Ability == r.Ability }
+		sameAbility := func(other CheckResult) bool { return other.Ability == r.Ability }
 		if r.err != nil && !slices.ContainsFunc(failures, sameAbility) {
 			failures = append(failures, r)
 		}

@@ -14,42 +14,42 @@ import (
 func TestWorstFaultDeterminesHealthGrade(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	full := Result{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
-	slow := Result{Ability: wire.AbilityStore, grade: wire.Impaired, err: errors.New("slow")}
-	noKey := Result{Ability: wire.AbilitySign, grade: wire.Impaired, err: errors.New("no key")}
-	storeOK := Result{Ability: wire.AbilityStore, grade: wire.Unable} // this check passes, because grade applies only if err is set
+	full := CheckResult{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
+	slow := CheckResult{Ability: wire.AbilityStore, grade: wire.Impaired, err: errors.New("slow")}
+	noKey := CheckResult{Ability: wire.AbilitySign, grade: wire.Impaired, err: errors.New("no key")}
+	storeOK := CheckResult{Ability: wire.AbilityStore, grade: wire.Unable} // this check passes, because grade applies only if err is set
 	wasFull := func(ago time.Duration) map[wire.Ability]pastFailure {
 		return map[wire.Ability]pastFailure{wire.AbilityStore: {err: full.err, at: now.Add(-ago)}}
 	}
 
 	for _, tt := range []struct {
 		name      string
-		results   []Result
+		results   []CheckResult
 		past      map[wire.Ability]pastFailure
 		grade     wire.Fitness
 		reasons   string
 		recovered bool
 	}{
-		{name: "all checks pass", results: []Result{storeOK}, grade: wire.Fit, recovered: false},
-		{name: "a slow disk", results: []Result{storeOK, slow}, grade: wire.Impaired, reasons: "slow", recovered: false},
+		{name: "all checks pass", results: []CheckResult{storeOK}, grade: wire.Fit, recovered: false},
+		{name: "a slow disk", results: []CheckResult{storeOK, slow}, grade: wire.Impaired, reasons: "slow", recovered: false},
 		{
 			name:    "one fault for each ability",
-			results: []Result{full, slow, noKey}, grade: wire.Unable, reasons: "full; and no key", recovered: false,
+			results: []CheckResult{full, slow, noKey}, grade: wire.Unable, reasons: "full; and no key", recovered: false,
 		},
 		{
 			name:    "just recovered",
-			results: []Result{storeOK, storeOK}, past: wasFull(time.Second), grade: wire.Impaired,
+			results: []CheckResult{storeOK, storeOK}, past: wasFull(time.Second), grade: wire.Impaired,
 			reasons: "until a moment ago, full", recovered: true,
 		},
-		{name: "recovered long ago", results: []Result{storeOK}, past: wasFull(recoveryPeriod), grade: wire.Fit, recovered: false},
+		{name: "recovered long ago", results: []CheckResult{storeOK}, past: wasFull(recoveryPeriod), grade: wire.Fit, recovered: false},
 		{
 			name:    "an active fault hides a past one",
-			results: []Result{storeOK, slow}, past: wasFull(time.Second), grade: wire.Impaired, reasons: "slow",
+			results: []CheckResult{storeOK, slow}, past: wasFull(time.Second), grade: wire.Impaired, reasons: "slow",
 			recovered: false,
 		},
 		{
 			name:    "recovered in part",
-			results: []Result{storeOK, noKey}, past: wasFull(0), grade: wire.Impaired,
+			results: []CheckResult{storeOK, noKey}, past: wasFull(0), grade: wire.Impaired,
 			reasons: "no key; and until a moment ago, full", recovered: false,
 		},
 	} {

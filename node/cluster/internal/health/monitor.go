@@ -65,8 +65,8 @@ type Monitor struct {
 //
 // Most failures linger: after such a failure clears, the node stays impaired for a few seconds, because one good probe does not
 // prove that the fault is over. Clock and backlog failures do not linger, because they are measured directly.
-func (m *Monitor) LatestCheckResults() []Result {
-	return []Result{
+func (m *Monitor) LatestCheckResults() []CheckResult {
+	return []CheckResult{
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Contacts.Fault(), lingers: true},
 		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Replication.Fault(), lingers: true},
 		{Ability: wire.AbilityClock, grade: wire.Unable, err: m.Clocks.Fault()},

@@ -31,7 +31,7 @@ func stoppedRaft(t *testing.T) *raft.Raft {
 }
 
 // There is no explicit leak check, because synctest.Test fails if a goroutine is still blocked when the test ends.
-func TestAwaitLeavesNoGoroutineAfterClose(t *testing.T) {
+func TestAwaitFutureLeaksNoGoroutineAfterClose(t *testing.T) {
 	requests := map[string]func(*raft.Raft) raft.Future{
 		"Apply":              func(r *raft.Raft) raft.Future { return r.Apply(nil, 0) },
 		"VerifyLeader":       (*raft.Raft).VerifyLeader,

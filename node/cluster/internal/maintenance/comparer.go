@@ -34,7 +34,7 @@ type StateComparer struct {
 	Life       *lifecycle.Lifetime
 	Raft       Raft
 	Others     PeerCaller
-	Leader     LeaderFinder
+	Leader     LeadershipView
 	Hasher     *StateHasher
 	Quarantine *Quarantine
 

@@ -51,8 +51,8 @@ type TickAppender interface {
 	AppendTick(ctx context.Context) (index uint64, err error)
 }
 
-// LeaderFinder extends TickAppender with helpers for requests that must reach the leader. The leader may be another node.
-type LeaderFinder interface {
+// LeadershipView extends TickAppender with helpers for requests that must reach the leader. The leader may be another node.
+type LeadershipView interface {
 	TickAppender
 	// RetryUntilLeader repeats the callback, for a limited time, as long as the callback returns peerrpc.ErrNoLeader.
 	RetryUntilLeader(ctx context.Context, try func() error) error

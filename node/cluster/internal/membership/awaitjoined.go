@@ -92,7 +92,7 @@ func (c *Changer) awaitJoined(ctx context.Context, name string, replica bool) er
 	if votes {
 		role = "a member that votes"
 	}
-	if cause := context.Cause(ctx); stall.IsStallError(cause) {
+	if cause := context.Cause(ctx); stall.IsUnresponsiveError(cause) {
 		return peerrpc.Unavailablef("node %s is %s, and has been %v: start it, and type this command again", name, role, cause)
 	}
 	if lastBlocker.Reason != "" {

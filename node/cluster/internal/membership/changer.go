@@ -29,8 +29,8 @@ const (
 // anyConfigIndex is the prevIndex that makes a Raft configuration change unconditional.
 const anyConfigIndex = 0
 
-// Request is a membership change that is sent to the leader with peerrpc.MethodMembership.
-type Request struct {
+// ChangeRequest is a membership change that is sent to the leader with peerrpc.MethodMembership.
+type ChangeRequest struct {
 	Change  string `cbor:"1,keyasint"`
 	Name    string `cbor:"2,keyasint"`
 	Address string `cbor:"3,keyasint"`
@@ -42,7 +42,7 @@ type Request struct {
 }
 
 // describe summarizes the request for the server log. It truncates the fields, because they are not validated yet.
-func (r Request) describe() string {
+func (r ChangeRequest) describe() string {
 	switch {
 	case r.Change == ChangeJoin:
 		return fmt.Sprintf("join node %.63s at %.260s", r.Name, r.Address)
@@ -68,7 +68,7 @@ type Changer struct {
 	Prober   *JoinProber
 	Leader   LeadershipView
 	Reads    ReadBarrier
-	Handover LeadershipTransferer
+	Handover LeadershipTransferrer
 	Overview func(context.Context) wire.Overview // fetches the status of all members from the leader
 
 	// Changing is the lock that serializes membership changes on the leader.
@@ -76,22 +76,22 @@ type Changer struct {
 }
 
 func (c *Changer) Remove(ctx context.Context, nodeName string) error {
-	return c.send(ctx, Request{Change: ChangeRemove, Name: nodeName})
+	return c.send(ctx, ChangeRequest{Change: ChangeRemove, Name: nodeName})
 }
 
 // TransferLeadership transfers leadership to the named voter or, if toNode is empty, to the healthiest one.
 func (c *Changer) TransferLeadership(ctx context.Context, toNode string) error {
-	return c.send(ctx, Request{Change: ChangeTransfer, Name: toNode})
+	return c.send(ctx, ChangeRequest{Change: ChangeTransfer, Name: toNode})
 }
 
 // The method send calls SendToLeaderOnce, and retries while there is no leader.
-func (c *Changer) send(ctx context.Context, request Request) error {
+func (c *Changer) send(ctx context.Context, request ChangeRequest) error {
 	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendToLeaderOnce(ctx, request) })
 }
 
 // SendToLeaderOnce forwards the request to the leader, or handles it locally if this node leads. If it returns
 // peerrpc.ErrNoLeader, the request had no effect.
-func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
+func (c *Changer) SendToLeaderOnce(ctx context.Context, request ChangeRequest) error {
 	if c.Others.IsStandalone() {
 		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
 			"start it with --node-listen (dcann cluster init creates the settings for a cluster)")
@@ -120,7 +120,7 @@ func (c *Changer) SendToLeaderOnce(ctx context.Context, request Request) error {
 }
 
 // HandleChangeRequest executes a request on the leader, and logs which node sent it.
-func (c *Changer) HandleChangeRequest(ctx context.Context, fromNode string, request Request) error {
+func (c *Changer) HandleChangeRequest(ctx context.Context, fromNode string, request ChangeRequest) error {
 	if c.Leader.Leading() == nil {
 		return c.Leader.Explain(peerrpc.ErrNoLeader)
 	}

@@ -83,8 +83,8 @@ type ReadBarrier interface {
 	ReadAsLeader(ctx context.Context) error
 }
 
-// LeadershipTransferer transfers leadership to another voter.
-type LeadershipTransferer interface {
+// LeadershipTransferrer transfers leadership to another voter.
+type LeadershipTransferrer interface {
 	// TransferToHealthiest transfers leadership to the healthiest voter.
 	TransferToHealthiest(ctx context.Context) error
 	// TransferOnRequest transfers leadership to the named voter, or to the healthiest one if name is empty. It refuses a voter

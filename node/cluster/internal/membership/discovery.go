@@ -18,8 +18,8 @@ import (
 // maxFindLeaderBackoff is the longest pause between two rounds of RunLeaderDiscovery.
 const maxFindLeaderBackoff = 10 * time.Second
 
-// KnownNodes queries the known nodes, and discovers more nodes from their replies. startup.Peers implements it.
-type KnownNodes interface {
+// PeerPoller queries the known nodes, and discovers more nodes from their replies. startup.Peers implements it.
+type PeerPoller interface {
 	KnownPeers() []peerrpc.Peer
 	// PollKnownPeers sends a hello to all known nodes, and remembers the voters listed in their replies.
 	PollKnownPeers(ctx context.Context, greet startup.HelloFunc) []startup.PollResult
@@ -37,7 +37,7 @@ type Discovery struct {
 	Raft     Raft
 	HasRun   func() (bool, error) // reports whether this node has data from a running cluster
 	CaughtUp func() bool          // reports whether this node has applied the leader's recent commits
-	Others   KnownNodes
+	Others   PeerPoller
 	Reports  *report.LatestReports
 	Self     *OwnMembership
 	Hello    startup.HelloFunc

@@ -27,7 +27,7 @@ func (c *Changer) AddNode(ctx context.Context, peer peerrpc.Peer, asReplica bool
 		return err
 	}
 
-	request := Request{Change: ChangeJoin, Name: peer.Name, Address: peer.Address, Replica: asReplica}
+	request := ChangeRequest{Change: ChangeJoin, Name: peer.Name, Address: peer.Address, Replica: asReplica}
 	if err := c.send(ctx, request); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	return nil
 }
 
-func (c *Changer) handleJoin(ctx context.Context, request Request) error {
+func (c *Changer) handleJoin(ctx context.Context, request ChangeRequest) error {
 	if err := c.checkConfiguredAddress(request.Name, request.Address); err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 }
 
 // rejoinVoter handles a join request for a node that is already a voter. It changes only the voter's address, if that differs.
-func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Request) error {
+func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request ChangeRequest) error {
 	if request.Replica {
 		return registry.Errorf(registry.Invalid, "node %s is a voter: remove it from the cluster first, "+
 			"then join it as a replica", voter.ID)

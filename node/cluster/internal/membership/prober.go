@@ -45,7 +45,7 @@ func (p *JoinProber) checkVoterHasData(ctx context.Context, name string) error {
 
 // CheckJoiningNode checks, before the configuration is changed, that the node responds at the requested address and can be a
 // member. Storing a wrong address would make the node unreachable.
-func (p *JoinProber) CheckJoiningNode(ctx context.Context, request Request) error {
+func (p *JoinProber) CheckJoiningNode(ctx context.Context, request ChangeRequest) error {
 	prober, ok := p.Links.(peerrpc.AddressProber)
 	if !ok {
 		return nil // this network cannot call a node at an arbitrary address

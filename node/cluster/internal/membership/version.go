@@ -20,12 +20,12 @@ import (
 // that many takes a fraction of a second.
 const maxUnlogged = 8192
 
-// CheckClusterVersion returns nil if the leader may raise the cluster version. entriesNotInTree is the number of log entries that are
-// missing from the leader's Merkle tree. The other members send their own numbers in their reports.
+// CheckClusterVersionUpgrade returns nil if the leader may raise the cluster version. entriesNotInTree is the number of log
+// entries that are missing from the leader's Merkle tree. The other members send their own numbers in their reports.
 //
 // Every member must have reported recently that its release supports the version. A member without that support would stop at the
 // first command of that version.
-func CheckClusterVersion(
+func CheckClusterVersionUpgrade(
 	newVersion uint32, leaderName string, entriesNotInTree uint64,
 	members raft.Configuration, reports map[string]report.ReceivedReport, now time.Time,
 ) error {

@@ -54,7 +54,7 @@ func TestClusterVersionCannotRiseUntilAllMembersAreReady(t *testing.T) {
 			version: version - 1, ownUnlogged: maxUnlogged + 1, reports: reported(version, maxUnlogged+1, 0), want: nil,
 		},
 	} {
-		if err := CheckClusterVersion(tt.version, "leader", tt.ownUnlogged, members, tt.reports, now); !errors.Is(err, tt.want) {
+		if err := CheckClusterVersionUpgrade(tt.version, "leader", tt.ownUnlogged, members, tt.reports, now); !errors.Is(err, tt.want) {
 			t.Errorf("%s: got %v, want %v", tt.name, err, tt.want)
 		}
 	}

@@ -33,8 +33,8 @@ type LeaderAppender interface {
 	AppendOwn(ctx context.Context, proposal state.Proposal) (index uint64, err error)
 }
 
-// Writer proposes commands through the same queue as clients' writes.
-type Writer interface {
+// CommandProposer proposes commands through the same queue as clients' writes.
+type CommandProposer interface {
 	// CheckWritable returns an error if term is nil, or if nothing can be proposed now for another reason.
 	CheckWritable(term *lifecycle.LeaderTerm) error
 	// Propose waits until the command is applied. It also returns an error if the state machine rejects the command.

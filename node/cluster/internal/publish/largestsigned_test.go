@@ -91,7 +91,7 @@ func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
 
 // To test its key, a follower signs the published checkpoint again. That signature must not change what the follower reports to
 // later leaders.
-func TestSigningAgainDoesNotChangeConfigIndex(t *testing.T) {
+func TestKeyProbeDoesNotChangeSignedConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7
 	noError(t, n.publishNext())

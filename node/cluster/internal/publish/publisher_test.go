@@ -114,7 +114,7 @@ func TestKeyCheckIsSkippedUntilNewTimelineBegins(t *testing.T) {
 }
 
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
-func TestLeaderDoesNotSignIfFollowerHasObjection(t *testing.T) {
+func TestLeaderDoesNotSignIfFollowerRelaysObjection(t *testing.T) {
 	n := newTestNode(t)
 	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
 	n.replies = map[string]RootHashReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}

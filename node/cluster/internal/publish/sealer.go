@@ -41,7 +41,7 @@ type Sealer struct {
 	State     *state.Store
 	Machine   *fsm.StateMachine
 	Leader    LeaderAppender
-	Writer    Writer
+	Writer    CommandProposer
 	Signer    *Signer
 	Publisher *Publisher
 
@@ -116,7 +116,7 @@ func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration
 			due = early
 		}
 	}
-	registryTime := max(s.Now(), s.State.LastEntryTime())
+	registryTime := max(s.Now(), s.State.LastLogEntryTime())
 	if wait := due.Sub(registryTime.Time()); wait > 0 {
 		return min(wait, idleInterval), published
 	}

@@ -4,7 +4,7 @@ import "testing"
 
 // interruptingWriter lets a test change the state in the middle of a step, when the backfill checks the disk.
 type interruptingWriter struct {
-	Writer
+	CommandProposer
 	interrupt func()
 }
 

@@ -33,9 +33,10 @@ type FormerMemberFilter struct {
 	logged map[string]bool // former members that were already logged
 }
 
-// RejectIfForbidden rejects rpc if Raft must not receive it. The result is true if rpc was rejected. A rejection never reveals
-// this node's term. If the former members learned that term, they would adopt it, and could then win an election in a later term.
-func (f *FormerMemberFilter) RejectIfForbidden(rpc raft.RPC) bool {
+// RejectIfFromFormerMember rejects rpc if Raft must not receive it. The result is true if rpc was rejected. A rejection never
+// reveals this node's term. If the former members learned that term, they would adopt it, and could then win an election in a
+// later term.
+func (f *FormerMemberFilter) RejectIfFromFormerMember(rpc raft.RPC) bool {
 	command, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
 		return false

@@ -92,8 +92,8 @@ func (c *client) SubmitAtRate(count, perSecond int, operation func(i int) []byte
 	return senders.Wait()
 }
 
-// Metric returns the value of a metric without labels.
-func (c *client) Metric(name string) (float64, error) {
+// ReadMetric returns the value of a metric without labels.
+func (c *client) ReadMetric(name string) (float64, error) {
 	page, err := probe.ReadOKBody(c.http.Get(c.url + "/metrics"))
 	value, found := probe.SumMetric(page, name+" ")
 	if err == nil && !found {

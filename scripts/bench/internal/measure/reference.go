@@ -41,8 +41,8 @@ func (r *reference) Add(other reference) {
 	r.processor += other.processor
 }
 
-// Micros returns the mean CPU time of one verification, in microseconds.
-func (r *reference) Micros() float64 {
+// MeanVerifyMicros returns the mean CPU time of one verification, in microseconds.
+func (r *reference) MeanVerifyMicros() float64 {
 	return float64(r.processor.Microseconds()) / float64(r.verifications)
 }
 

@@ -18,7 +18,7 @@ const allocatedMetric = "go_memstats_alloc_bytes_total"
 
 // MeasureLookups resolves random passports as fast as the node responds, and returns the rate and cost.
 func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
-	allocatedBefore, err := n.Metric(allocatedMetric)
+	allocatedBefore, err := n.ReadMetric(allocatedMetric)
 	if err != nil {
 		return LookupCost{}, err
 	}
@@ -36,7 +36,7 @@ func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
 	if err != nil {
 		return LookupCost{}, err
 	}
-	allocatedAfter, err := n.Metric(allocatedMetric)
+	allocatedAfter, err := n.ReadMetric(allocatedMetric)
 	if err != nil {
 		return LookupCost{}, err
 	}

@@ -43,8 +43,8 @@ func (n *Node) AddMember(ctx context.Context, other *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathJoin, wire.Join{Name: other.Name, Address: other.Address, Replica: other.Replica}, nil)
 }
 
-// Remove removes the given node from the cluster.
-func (n *Node) Remove(ctx context.Context, member *Node) error {
+// RemoveMember removes the given node from the cluster.
+func (n *Node) RemoveMember(ctx context.Context, member *Node) error {
 	return n.callAdmin(ctx, http.MethodPost, wire.PathRemove, wire.Remove{Name: member.Name}, nil)
 }
 

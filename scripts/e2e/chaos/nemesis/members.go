@@ -88,7 +88,7 @@ var errNotYet = errors.New("it does not vote yet")
 // remove removes n from the cluster. It also succeeds if n is already gone, since the response to an earlier call may have been
 // lost.
 func remove(ctx context.Context, leader, n *fleet.Node) error {
-	failed := leader.Remove(ctx, n)
+	failed := leader.RemoveMember(ctx, n)
 	if failed == nil {
 		return nil
 	}

@@ -72,7 +72,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 
 	ask.Purpose = cli.ExpandVocabularyTerms(dpv.PurposePrefix, []string{r.Purpose})[0]
 	ask.Class = cli.ExpandVocabularyTerms(dpv.PersonalDataPrefix, r.Class)
-	shapes, classes, since, err := r.shapes.Read()
+	shapes, classes, since, err := r.shapes.Parse()
 	if err != nil {
 		return ask, err
 	}

@@ -54,7 +54,7 @@ func newGrantOptions(s *program.Session) grantOptions {
 // callback becomes company.Options.OnReplaced, and may be nil.
 func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
-	key, err := a.session.Keyring().Key(a.keyFile)
+	key, err := a.session.Keyring().LoadSigner(a.keyFile)
 	if err != nil {
 		return err
 	}

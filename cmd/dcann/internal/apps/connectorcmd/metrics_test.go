@@ -28,8 +28,8 @@ import (
 func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewWithHTTPS(t)
-		v := w.Vault(nil)
-		shop := w.Company(nil)
+		v := w.NewVault(nil)
+		shop := w.NewCompany(nil)
 		alice := w.NewPassport()
 		var repaired atomic.Bool
 		receiver := w.StartServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -61,7 +61,7 @@ func TestFailingWebhookRaisesWarningAndMetric(t *testing.T) {
 		after := func(d time.Duration, warning, value string) {
 			t.Helper()
 			time.Sleep(d)
-			if warnings, notReady := c.Checks().Warnings(), c.Checks().Err(); strings.Join(warnings, "; ") != warning || notReady != nil {
+			if warnings, notReady := c.ReadinessChecks().Warnings(), c.ReadinessChecks().Err(); strings.Join(warnings, "; ") != warning || notReady != nil {
 				t.Errorf("warnings %q, not ready: %v: expected %q", warnings, notReady, warning)
 			}
 			page := httptest.NewRecorder()

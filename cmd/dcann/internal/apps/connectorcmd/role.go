@@ -74,7 +74,9 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (_ *orgserver.A
 	admin.Handle("POST "+pathRotateKeys, serveRotateKeys(c.Login))
 	api := env.Drain.Handler(httpservice.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
 	return &orgserver.AppHooks{Public: check.guard(c.Public), Admin: admin,
-		Checks: func() readiness.CheckList { return append(c.Checks(), readiness.Fail.Check("rollback", check.err())) },
+		Checks: func() readiness.CheckList {
+			return append(c.ReadinessChecks(), readiness.Fail.Check("rollback", check.err()))
+		},
 		Describe: func(ready *server.Addresses) {
 			ready.Issuer = config.URL
 			ready.API = "http://" + listener.Addr().String()

@@ -55,7 +55,7 @@ func runCompareShow(ctx context.Context, opts *argsOptions, p *holder.Passport) 
 	if err != nil {
 		return err
 	}
-	s := comparisonView{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.HistogramForGroup(group)}
+	s := comparisonView{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.DistributionForGroup(group)}
 
 	answer, counts, err := p.Coalitions.ReadAnswer(ctx, c)
 	if err != nil {

@@ -98,7 +98,7 @@ func runVaultJoin(ctx context.Context, opts *argsOptions, p *holder.Passport) er
 	var items []vault.Item
 	for _, strand := range joined {
 		opts.session.Say("%s keeps your strand %s, with the class %s", strand.Vault, strand.ID, classNames(strand))
-		s, path, err := p.Vaults.Session(ctx, strand.ID)
+		s, path, err := p.Vaults.SessionForStrand(ctx, strand.ID)
 		if err != nil {
 			return err
 		}
@@ -164,7 +164,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.CheckStrandListComplete())
 	}
 
-	s, path, err := p.Vaults.Session(ctx, strand)
+	s, path, err := p.Vaults.SessionForStrand(ctx, strand)
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) erro
 	strand, name := splitVaultPath(path)
 	// Only a path without a slash deletes the strand. Otherwise "purchases/$file" would delete it whenever $file is unset.
 	if strand == path {
-		if err := p.Vaults.Remove(ctx, strand); err != nil {
+		if err := p.Vaults.RemoveStrand(ctx, strand); err != nil {
 			return err
 		}
 		return opts.session.ReportSuccess(fileView{Strand: strand}, "strand %s is deleted", strand)

@@ -79,7 +79,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 			strand)
 	}
 
-	s, place, err := p.Vaults.Session(ctx, strand)
+	s, place, err := p.Vaults.SessionForStrand(ctx, strand)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	}
 
 	progress := opts.session.NewProgress(name)
-	err = outfile.Save(target, progress.Reader(file.Body, file.ContentLength), existing)
+	err = outfile.Save(target, progress.WrapReader(file.Body, file.ContentLength), existing)
 	progress.ClearLine()
 	if err != nil {
 		return cannotWrite(target, err)

@@ -78,7 +78,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 		}
 	}
 
-	if u.vault, u.vaultFolder, err = p.Vaults.Session(ctx, strand); err != nil {
+	if u.vault, u.vaultFolder, err = p.Vaults.SessionForStrand(ctx, strand); err != nil {
 		return err
 	}
 	if err := u.list(ctx); err != nil {

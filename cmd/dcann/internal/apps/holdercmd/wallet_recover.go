@@ -139,7 +139,7 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOpti
 	if keyFile != "" {
 		r.Passport, err = program.ParseID(arg)
 		r.Key = func([]jws.Multikey) (jws.PrivateKey, error) {
-			key, err := s.Keyring().Key(keyFile)
+			key, err := s.Keyring().LoadSigner(keyFile)
 			return key.PrivateKey, err
 		}
 		return err

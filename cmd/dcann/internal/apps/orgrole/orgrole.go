@@ -21,7 +21,7 @@ import (
 // Role is like settings.HTTPServerRole, for a server that an organisation runs. ToSettingsRole and ToSettingsRoleWithKeyCheck
 // convert it to a settings.HTTPServerRole.
 type Role interface {
-	settings.Reader
+	settings.RoleSettings
 	Open(context.Context, *ServerEnv) (*orgserver.AppHooks, error)
 }
 
@@ -41,7 +41,7 @@ func ToSettingsRoleWithKeyCheck(orgRole Role) settings.HTTPServerRole {
 }
 
 // OrgRoleOf returns the Role that was passed to ToSettingsRole or ToSettingsRoleWithKeyCheck.
-func OrgRoleOf(r settings.Reader) Role { return r.(*role).Role }
+func OrgRoleOf(r settings.RoleSettings) Role { return r.(*role).Role }
 
 type role struct {
 	Role

@@ -84,9 +84,9 @@ func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	second := newAgeIdentity(t)
 	savedOnWindows := func(key string) string { return tempFileWith(t, "\ufeff# a comment\r\n  "+key+" \r\n") }
 
-	copyTo := func(w io.Writer) (backups.Result, error) {
+	copyTo := func(w io.Writer) (backups.BackupMetadata, error) {
 		_, err := io.WriteString(w, "rows")
-		return backups.Result{}, err
+		return backups.BackupMetadata{}, err
 	}
 	from := backups.BackupSource{
 		Open: func() (backups.BackupStream, error) {
@@ -116,7 +116,7 @@ func TestEachAgeRecipientCanDecryptBackup(t *testing.T) {
 	}
 }
 
-func TestRehearseFlagTakesEffectEvenIfEmpty(t *testing.T) {
+func TestEmptyRehearseFlagStillSelectsTestRestore(t *testing.T) {
 	var restore Restore
 	c := new(cobra.Command)
 	restore.AddTo(c)

@@ -56,7 +56,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 			// Allow extra words after a command with DisableFlagParsing. Such a command is a placeholder for a command group that
 			// this build omits.
 			if err != nil || len(rest) > 0 && !c.DisableFlagParsing {
-				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.SuggestCommand(c, rest))
+				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.FormatCommandSuggestions(c, rest))
 			}
 			c.InitDefaultHelpFlag()
 			return c.Help()

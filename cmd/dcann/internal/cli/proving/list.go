@@ -31,21 +31,21 @@ const (
 // provingAtOnce is the number of identifiers that are looked up concurrently.
 const provingAtOnce = 16
 
-// NewListResolver returns a lists.ResolveFunc that verifies each record. By default, an outage that outlasts --retry aborts the
-// list. With continueOnOutage, only the rows of the affected country fail.
-func (p *VerifyingResolver) NewListResolver(continueOnOutage bool) lists.ResolveFunc {
-	return p.NewListResolverWithOptions(ListOptions{KeepGoing: continueOnOutage})
+// NewListResolveFunc returns a lists.ResolveFunc that verifies each record. By default, an outage that outlasts --retry aborts
+// the list. With continueOnOutage, only the rows of the affected country fail.
+func (p *VerifyingResolver) NewListResolveFunc(continueOnOutage bool) lists.ResolveFunc {
+	return p.NewListResolveFuncWithOptions(ListOptions{KeepGoing: continueOnOutage})
 }
 
-// ListOptions are the options of NewListResolverWithOptions.
+// ListOptions are the options of NewListResolveFuncWithOptions.
 type ListOptions struct {
 	KeepGoing bool
 	After     *resolver.Cursor // passed as resolver.Query.After; may be nil
 	Published bool             // the relevant changes are already published, so don't wait for the next checkpoint
 }
 
-// NewListResolverWithOptions is like NewListResolver, with more options.
-func (p *VerifyingResolver) NewListResolverWithOptions(o ListOptions) lists.ResolveFunc {
+// NewListResolveFuncWithOptions is like NewListResolveFunc, with more options.
+func (p *VerifyingResolver) NewListResolveFuncWithOptions(o ListOptions) lists.ResolveFunc {
 	keepGoing := o.KeepGoing
 	one := func(ctx context.Context, batch *resolver.Batch, it lists.Item) (lists.ItemResult, error) {
 		current := o.Published

@@ -110,7 +110,7 @@ func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID)
 	s := p.session
 	stored := s.CachedZoneFollower()
 	if stored == nil {
-		return s.FollowZone(ctx)
+		return s.AwaitZoneFollower(ctx)
 	}
 
 	version := stored.Zone().Version
@@ -119,7 +119,7 @@ func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID)
 		_, _ = p.beginCheckpointWait(ctx, stored, id.Country())
 	}
 
-	zone, err := s.FollowZone(ctx)
+	zone, err := s.AwaitZoneFollower(ctx)
 	if err == nil && zone.Zone().Version != version { // the countries' nodes may have changed
 		p.CheckpointWaits.Clear()
 	}
@@ -133,8 +133,8 @@ func New(ctx context.Context, s *program.Session, firstLookups ...registry.ID) (
 	return newProver(ctx, &VerifyingResolver{session: s}, false, firstLookups)
 }
 
-// NewForList is like New, for a command that calls NewListResolver. With retryWithBackoff, an unresponsive country is retried at
-// increasing intervals.
+// NewForList is like New, for a command that calls NewListResolveFunc. With retryWithBackoff, an unresponsive country is retried
+// at increasing intervals.
 func NewForList(ctx context.Context, s *program.Session, retryWithBackoff bool, firstLookups ...registry.ID) (*VerifyingResolver, error) {
 	return newProver(ctx, &VerifyingResolver{session: s, forList: true}, retryWithBackoff, firstLookups)
 }

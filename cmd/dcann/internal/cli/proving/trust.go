@@ -101,7 +101,7 @@ func zoneTrust(ctx context.Context, s *program.Session, b *proof.Bundle) (wallet
 // FetchZoneAndCheckpointSigners returns the root zone, and the keys that must sign country's checkpoints. It fails if the zone
 // has suspended the country, and returns program.ErrNoZone if no zone is configured.
 func FetchZoneAndCheckpointSigners(ctx context.Context, s *program.Session, country registry.Country) (*federation.Zone, *proof.Trust, error) {
-	f, err := s.FollowZone(ctx)
+	f, err := s.AwaitZoneFollower(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -48,7 +48,7 @@ the user dcann, that is the default instead.`,
 		if err != nil {
 			return errtag.Usage(err)
 		}
-		u, err := k.Unit(a, file)
+		u, err := k.BuildSystemdUnit(a, file)
 		if err != nil {
 			return err
 		}

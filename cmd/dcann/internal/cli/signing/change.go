@@ -33,16 +33,16 @@ func NewChange(s *program.Session) Change { return Change{Prompt: NewPrompt(s)} 
 // DraftFunc drafts the operation that follows a verified history. It is called again if the record changes in the meantime.
 type DraftFunc func(context.Context, Context, *registry.Replay) (*wallet.Draft, error)
 
-// Key reads the key that signs the change.
-func (c *Change) Key() (keyring.Signer, error) {
-	key, err := c.Session.Keyring().Key(c.KeyFile)
+// LoadSigningKey reads the key that signs the change.
+func (c *Change) LoadSigningKey() (keyring.Signer, error) {
+	key, err := c.Session.Keyring().LoadSigner(c.KeyFile)
 	key.InWallet = key.InWallet || c.OwnKey
 	return key, err
 }
 
-// Apply calls draftOperation to draft an operation, submits the operation, and prints its ID. If Unsigned is set, it writes the
-// operation to that file instead.
-func (c *Change) Apply(ctx context.Context, draftOperation DraftFunc) error {
+// SubmitAndPrint calls draftOperation to draft an operation, submits the operation, and prints its ID. If Unsigned is set, it
+// writes the operation to that file instead.
+func (c *Change) SubmitAndPrint(ctx context.Context, draftOperation DraftFunc) error {
 	if c.Unsigned != "" {
 		return c.writeUnsigned(ctx, draftOperation)
 	}
@@ -53,11 +53,11 @@ func (c *Change) Apply(ctx context.Context, draftOperation DraftFunc) error {
 	return PrintChangeResult(c.Session, result)
 }
 
-// ApplyUpdate is like Apply, but submits an update operation. Its callback modifies a copy of the current record, which must be
-// of the given kind.
-func (c *Change) ApplyUpdate(ctx context.Context, kind registry.RecordKind,
+// SubmitUpdateAndPrint is like SubmitAndPrint, but submits an update operation. Its callback modifies a copy of the current
+// record, which must be of the given kind.
+func (c *Change) SubmitUpdateAndPrint(ctx context.Context, kind registry.RecordKind,
 	edit func(Context, *registry.Replay, *registry.Record) error) error {
-	return c.Apply(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
+	return c.SubmitAndPrint(ctx, func(_ context.Context, at Context, history *registry.Replay) (*wallet.Draft, error) {
 		if err := input.CheckRecordKind(history, kind); err != nil {
 			return nil, err
 		}
@@ -78,7 +78,7 @@ func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
-	key, err := c.Key()
+	key, err := c.LoadSigningKey()
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}

@@ -25,7 +25,7 @@ func CreateRecord(ctx context.Context, p *Prompt, record *registry.Record, rotat
 	record.Rotation = keys
 	switch {
 	case signingKeyFile != "":
-		key, err := s.Keyring().Key(signingKeyFile)
+		key, err := s.Keyring().LoadSigner(signingKeyFile)
 		if err != nil {
 			return client.Result{}, err
 		}

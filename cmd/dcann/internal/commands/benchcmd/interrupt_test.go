@@ -87,7 +87,7 @@ func interruptAtFirstRequest(t *testing.T, line string, hangs bool) error {
 	}
 }
 
-func TestSigningEndsWhenInterrupted(t *testing.T) {
+func TestSignRequestsStopsWhenContextIsCancelled(t *testing.T) {
 	t.Parallel()
 	ctx, interrupt := context.WithCancel(t.Context())
 	interrupt()

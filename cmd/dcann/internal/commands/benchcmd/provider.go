@@ -121,7 +121,7 @@ func (f *peopleFlags) accredit(ctx context.Context, a *program.Session, c *clien
 	if f.accreditation == "" || active {
 		return nil
 	}
-	key, err := a.Keyring().Key(f.accreditation)
+	key, err := a.Keyring().LoadSigner(f.accreditation)
 	if err != nil {
 		return err
 	}

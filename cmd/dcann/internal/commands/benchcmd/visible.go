@@ -106,7 +106,7 @@ endpoint disappears or reappears.`,
 			if v.nodes, err = newTargets(a, nodes); err != nil {
 				return err
 			}
-			if v.key, err = a.Keyring().Key(key); err != nil {
+			if v.key, err = a.Keyring().LoadSigner(key); err != nil {
 				return err
 			}
 			known, err := readBenchIDs(ids)

@@ -35,7 +35,7 @@ func (p *cosigning) Add(s *settings.Settings) {
 }
 
 func (p *cosigning) loadKey(a *program.Session) error {
-	key, err := a.Keyring().Key(p.key)
+	key, err := a.Keyring().LoadSigner(p.key)
 	if err == nil {
 		p.cosigner, err = witness.NewCosigner(p.name, key)
 	}

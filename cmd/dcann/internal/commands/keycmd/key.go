@@ -56,7 +56,7 @@ func newShowCommand(s *program.Session) *cobra.Command {
 }
 
 func runShow(s *program.Session, name string) error {
-	file, _ := s.Keyring().KeyPath(name)
+	file, _ := s.Keyring().ResolveKeyPath(name)
 	key, err := keyring.ReadWithoutDecrypting(file)
 	if err == nil && key.Public.Multikey() == "" { // the public key is encrypted too
 		key, err = s.Keyring().DecryptKey(key)

@@ -91,7 +91,7 @@ func runUnseal(s *program.Session, names []string) error {
 // whether any of the keys was encrypted.
 func openToRewrite(s *program.Session, names []string) (keys []keyring.KeyFile, encrypted bool, _ error) {
 	for _, name := range names {
-		file, _ := s.Keyring().KeyPath(name)
+		file, _ := s.Keyring().ResolveKeyPath(name)
 		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 			return nil, false, fmt.Errorf("%s is not a regular file", file)
 		}

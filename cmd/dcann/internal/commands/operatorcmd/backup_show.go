@@ -68,7 +68,7 @@ func showBackup(ctx context.Context, a *program.Session, in *bufio.Reader, size 
 	}
 
 	p := a.NewProgress("verify")
-	h, err := archive.Verify(p.Reader(in, size))
+	h, err := archive.Verify(p.WrapReader(in, size))
 	p.ClearLine()
 	if err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestMemberRemovalLearnsOutcomeAfterLostResponse(t *testing.T) {
+func TestMemberRemovalReportsTrueOutcomeAfterLostResponse(t *testing.T) {
 	unavailable := registry.Errorf(registry.Unavailable, "not now")
 	for name, test := range map[string]struct {
 		later    error // the node's response to every retry

@@ -145,7 +145,7 @@ nodes: whoever has it decides which organisations are trusted.`,
 	parts.add(f)
 
 	c.RunE = func(*cobra.Command, []string) error {
-		key, err := a.Keyring().Key(keyFile)
+		key, err := a.Keyring().LoadSigner(keyFile)
 		if err != nil {
 			return err
 		}
@@ -197,7 +197,7 @@ revoke, raise an organisation's epoch or sign a policy.`,
 	f.Lookup("accreditation").Usage = "the complete new list of accreditation keys: key files or Multikeys"
 
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		key, err := a.Keyring().Key(keyFile)
+		key, err := a.Keyring().LoadSigner(keyFile)
 		if err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ func newClusterRenewCommand(a *program.Session) *cobra.Command {
 		if err != nil {
 			return errtag.Usage(err)
 		}
-		d, err := provision.Open(provisionEnv(a), dir)
+		d, err := provision.OpenClusterDir(provisionEnv(a), dir)
 		if err != nil {
 			return err
 		}

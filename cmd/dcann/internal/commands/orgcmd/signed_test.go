@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestSigningKeyIsFoundEvenIfNoPolicyListsIt(t *testing.T) {
+func TestSignedByFindsAccreditationKeyNotInAnyPolicy(t *testing.T) {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
 		t.Fatal(err)

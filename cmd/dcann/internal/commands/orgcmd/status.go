@@ -60,7 +60,7 @@ func (o *statusOptions) checkOwner(asked *accreditation.Application) error {
 	case o.sameOwner && o.epoch > epoch:
 		return errtag.Usagef("--same-owner keeps the epoch %d, but --epoch %d is for a new owner: give only one of them",
 			epoch, o.epoch)
-	case o.sameOwner || o.epoch != 0 || !asked.MayBeSold():
+	case o.sameOwner || o.epoch != 0 || !asked.MayHaveNewOwner():
 		return nil
 	}
 	return fmt.Errorf("%s, so nothing is signed until you say whether its owner is the same: "+
@@ -137,7 +137,7 @@ func (o *statusOptions) read() (key keyring.Signer, _ error) {
 	if o.keyFile == "" {
 		return key, nil
 	}
-	return o.session.Keyring().Key(o.keyFile)
+	return o.session.Keyring().LoadSigner(o.keyFile)
 }
 
 func (o *statusOptions) send(ctx context.Context, key keyring.Signer, id registry.ID,

@@ -136,7 +136,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if err != nil {
 		return err
 	}
-	key, err := s.Keyring().Key(opts.keyFile)
+	key, err := s.Keyring().LoadSigner(opts.keyFile)
 	if err != nil {
 		return err
 	}

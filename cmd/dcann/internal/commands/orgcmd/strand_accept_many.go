@@ -79,7 +79,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	if err := opts.checkListFlags(); err != nil {
 		return err
 	}
-	key, err := session.Keyring().Key(opts.keyFile)
+	key, err := session.Keyring().LoadSigner(opts.keyFile)
 	if err != nil {
 		return err
 	}

@@ -81,7 +81,7 @@ func activeBundle(ctx context.Context, c *client.Client, id registry.ID) (*proof
 
 func showsActive(b *proof.Bundle) bool {
 	opening, err := merkle.VerifyMapProof(b.Record.Map, merkle.Hash(b.Seal.Root), merkle.RecordKey(string(b.Record.ID)))
-	return err == nil && opening.Status.Record() == merkle.Active
+	return err == nil && opening.Status.RecordPart() == merkle.Active
 }
 
 func strandIn(b *proof.Bundle, ref strandRef) (publishedStrand, error) {

@@ -133,7 +133,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		return opts.warnIfUnreachable(ctx, endpoint)
 	}
 
-	if err := opts.ApplyUpdate(ctx, registry.Organisation, edit); err != nil {
+	if err := opts.SubmitUpdateAndPrint(ctx, registry.Organisation, edit); err != nil {
 		return err
 	}
 

@@ -21,7 +21,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if err != nil {
 		return err
 	}
-	key, err := s.Keyring().Key(opts.keyFile)
+	key, err := s.Keyring().LoadSigner(opts.keyFile)
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		return errtag.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
 	}
 	s := opts.change.Session
-	return opts.change.ApplyUpdate(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {
+	return opts.change.SubmitUpdateAndPrint(ctx, registry.Passport, func(_ signing.Context, history *registry.Replay, r *registry.Record) error {
 		edit := signing.KeyEdit{Remove: opts.remove, Retire: opts.retire, At: s.NowUnix(), Add: opts.keys.additions()}
 		return signing.EditKeys(s, r, history.Operations(), edit)
 	})
@@ -104,7 +104,7 @@ which invalidates the grants that it signed, or have added --keep-keys.`,
 
 func runRotate(ctx context.Context, opts *rotateOptions) error {
 	s := opts.change.Session
-	return opts.change.ApplyUpdate(ctx, registry.Passport, func(at signing.Context, history *registry.Replay, r *registry.Record) error {
+	return opts.change.SubmitUpdateAndPrint(ctx, registry.Passport, func(at signing.Context, history *registry.Replay, r *registry.Record) error {
 		if err := opts.choice.EditKeys(s, history, r, opts.keys.additions()...); err != nil {
 			return err
 		}

@@ -64,7 +64,7 @@ invalidates what they signed. --keep-keys keeps all others, as after your own mi
 func runRecover(ctx context.Context, opts *recoverOptions) error {
 	s := opts.change.Session
 	undo := registry.OpID(opts.undo)
-	return opts.change.Apply(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
+	return opts.change.SubmitAndPrint(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
 		able, err := undoable(&opts.change, at)
 		if err != nil {
 			return nil, err

@@ -114,13 +114,13 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return program.ClassifyConfigError(err)
 	}
 
-	key, err := s.Keyring().Key(opts.keyFile)
+	key, err := s.Keyring().LoadSigner(opts.keyFile)
 	if err != nil {
 		return err
 	}
 
 	// A registry rejects an operation that retires a key until the operation's timestamp has passed, so postdate it less.
-	if walletdir.OperationRetiresKey(u.Draft.Content) {
+	if walletdir.RetiresKeyAtIssueTime(u.Draft.Content) {
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
 	// Sign once before the prompt, to detect a wrong key early.
@@ -205,7 +205,7 @@ func sendingTime(iat int64, p registry.Policy) (from, until time.Time) {
 // sent before its timestamp.
 func operationSendingTime(op *registry.Operation, p registry.Policy) (from, until time.Time) {
 	from, until = sendingTime(op.Iat, p)
-	if walletdir.OperationRetiresKey(op.Content) {
+	if walletdir.RetiresKeyAtIssueTime(op.Content) {
 		from = time.Unix(op.Iat, 0).UTC()
 	}
 	return from, until

@@ -137,7 +137,7 @@ func revivedSheet(s *program.Session, id registry.ID, t wallet.Proved) error {
 // signAgain sends the next operation of a repair.
 func signAgain(ctx context.Context, change *signing.Change, choice KeysToKeepFlags, id registry.ID, t wallet.Proved) error {
 	s := change.Session
-	key, err := change.Key()
+	key, err := change.LoadSigningKey()
 	if err != nil {
 		return err
 	}

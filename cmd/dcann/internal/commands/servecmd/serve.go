@@ -133,7 +133,7 @@ func (r *nodeRole) Open(ctx context.Context, s *settings.Settings, p *server.Pro
 	c.MarkerDir, _, _ = strings.Cut(p.Env["STATE_DIRECTORY"], ":")
 	c.Release = s.Session.Release
 	if r.nodesInFile && len(c.Nodes) > 0 {
-		c.ListedNodes = nodeconfig.NewNodeListReader(s.Flags.Lookup("config").Value.String())
+		c.ListedNodes = nodeconfig.NodeListReloadFunc(s.Flags.Lookup("config").Value.String())
 	}
 	if dir := s.Backups.Dir; dir != "" {
 		env := backupflags.NewBackupEnv(s.Session, s.Backups)

@@ -166,7 +166,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		if one {
 			return p.PrintRecord(ctx, args[0], opts.document)
 		}
-		return resolveMany(ctx, s, args, opts.Flags, p.NewListResolver(opts.keepGoing), true)
+		return resolveMany(ctx, s, args, opts.Flags, p.NewListResolveFunc(opts.keepGoing), true)
 	case !errors.Is(err, cli.ErrNoTrustFile):
 		return err
 	}

@@ -88,7 +88,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 		env.Feed = p.Resolver
 		env.NextRound = p.ResetBeforeRereadingList
 		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
-			return answersOf(ctx, r.Items, p.NewListResolverWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
+			return answersOf(ctx, r.Items, p.NewListResolveFuncWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
 		if p.Follower != nil && !opts.untilNow {
 			// Ignore refresh errors: the old zone stays in use, and the results show when it has expired.

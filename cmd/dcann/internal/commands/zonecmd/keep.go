@@ -83,7 +83,7 @@ func printUnit(s *program.Session, c *cobra.Command) (err error) {
 	}
 
 	s.PassphraseFile = value("passphrase-file")
-	key, err := s.Keyring().Key(value("key"))
+	key, err := s.Keyring().LoadSigner(value("key"))
 	for _, path := range []*string{&dir, &data, &key.File} {
 		if err == nil {
 			*path, err = filepath.Abs(*path)
@@ -134,7 +134,7 @@ func (k *keeperRole) Check(s *settings.Settings) (err error) {
 }
 
 func (k *keeperRole) Load(s *settings.Settings) (err error) {
-	if k.key, err = s.Session.Keyring().Key(k.keyName); err != nil {
+	if k.key, err = s.Session.Keyring().LoadSigner(k.keyName); err != nil {
 		return err
 	}
 	if k.root, err = federation.Read(context.Background(), federation.Dir(k.dir), federation.RoleFile("root", 1)); err != nil {

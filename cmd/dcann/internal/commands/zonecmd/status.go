@@ -100,7 +100,7 @@ The exit code is 1 if a registry's response is invalid, 3 if one is missing or s
 
 	s.Zone.AddTo(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		f, err := s.FollowZone(c.Context())
+		f, err := s.AwaitZoneFollower(c.Context())
 		if err != nil {
 			return err
 		}
@@ -220,7 +220,7 @@ only for the earlier history of moved passports.`,
 
 	s.Zone.AddTo(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
-		f, err := s.FollowZone(c.Context())
+		f, err := s.AwaitZoneFollower(c.Context())
 		if err != nil {
 			return err
 		}

@@ -136,7 +136,7 @@ func pinnedZone(dir, rootFile string) (*federation.Zone, error) {
 }
 
 func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName, path string, instead bool) error {
-	key, err := s.Keyring().Key(keyName)
+	key, err := s.Keyring().LoadSigner(keyName)
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ func sign(s *program.Session, p *board.Proposal, base *federation.Zone, keyName,
 			"and this proposal is for version %d. Get the newest files of the zone; or, "+
 			"if the other proposal was abandoned and will never be published, add --instead", note, version, p.Version)
 	}
-	if err := vfsutil.Replace(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
+	if err := vfsutil.ReplaceFile(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
 		s.Say("WARNING: cannot save the note that you have signed version %d, so keep your own record of it: %v", p.Version, err)
 	}
 
@@ -189,7 +189,7 @@ new key, and restart dcann zone keep. If the command is interrupted, rerun it.`,
 		if err != nil {
 			return err
 		}
-		online, err := s.Keyring().Key(key)
+		online, err := s.Keyring().LoadSigner(key)
 		if err != nil {
 			return err
 		}

@@ -79,9 +79,9 @@ func IsSetByFlagOrEnv(session *program.Session, f *pflag.Flag) bool {
 	return f.Changed
 }
 
-// NewNodeListReader returns a function for node.Config.ListedNodes that rereads the node list from a settings file. It returns nil if
-// configFile is not a regular file, because a pipe can be read only once.
-func NewNodeListReader(configFile string) func() ([]peerrpc.Peer, error) {
+// NodeListReloadFunc returns a function for node.Config.ListedNodes that rereads the node list from a settings file. It returns
+// nil if configFile is not a regular file, because a pipe can be read only once.
+func NodeListReloadFunc(configFile string) func() ([]peerrpc.Peer, error) {
 	if info, err := os.Stat(configFile); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
