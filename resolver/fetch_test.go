@@ -203,13 +203,13 @@ func TestStaleAnswerIsServedForOneDayOfOutage(t *testing.T) {
 	})
 }
 
-func TestBackoffIsCappedAt30Seconds(t *testing.T) {
+func TestBackoffIsCapped(t *testing.T) {
 	withServerOptions(t, func(f *fixture, node *http.Handler, requests *atomic.Int64) {
 		*node = nil
 		for i := range 600 {
 			time.Sleep(time.Second)
-			if e := f.wantError(unknownID("xz", i), Unreachable, ""); e.RetryAfter > 30*time.Second {
-				f.Fatalf("second %d: RetryAfter = %s, want at most 30s", i, e.RetryAfter)
+			if e := f.wantError(unknownID("xz", i), Unreachable, ""); e.RetryAfter > transport.MaxBackoff {
+				f.Fatalf("second %d: RetryAfter = %s, want at most %s", i, e.RetryAfter, transport.MaxBackoff)
 			}
 		}
 
