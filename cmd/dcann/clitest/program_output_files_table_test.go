@@ -25,7 +25,7 @@ var directWriters = map[string]string{
 	"it is the rule": "program/target.go",
 	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +
 		"cli/lists/run.go cli/lists/spool.go",
-	"it edits a file that it has parsed": "commands/keycmd/seal.go",
+	"it edits a file that it has parsed": "commands/keycmd/seal.go apps/companycmd/company.go",
 	"it only creates new files":          "commands/keycmd/new.go apps/connectorcmd/init.go apps/gateinitcmd/ apps/orginit/",
 	"it only appends to its own file":    "apps/gatecmd/invite_codes.go",
 	"the program chooses the names": "apps/companycmd/fetch_once.go " +
@@ -52,7 +52,7 @@ var directWritersInLibraries = map[string]string{
 
 var writingCall = regexp.MustCompile(`^(os|hostfs|durable|vfsutil|outfile|table|bolt)\.` +
 	`(WriteFile|WriteViaTempFile|Replace|ReplaceFile|ReplaceFileOnFS|Create|CreateOutput|OpenFile|Rename|RenameNoReplace|` +
-	`Remove|RemoveAll|Truncate|CopyFS|Save|NewPendingFile|NewPendingFileFrom)$|^bolt\.Open$`)
+	`ReplaceContent|Remove|RemoveAll|Truncate|CopyFS|Save|NewPendingFile|NewPendingFileFrom)$|^bolt\.Open$`)
 
 // directWrites returns each function that the given source code uses to write, replace or delete a file.
 func directWrites(t *testing.T, source string) (found []string) {
