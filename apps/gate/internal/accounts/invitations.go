@@ -59,7 +59,8 @@ type InvitationRow struct {
 	Folders                  []InvitedFolder `cbor:",omitempty"`
 }
 
-// readInvitation reads an invitation's row. It returns the row as expired if a restore may have lost the invitation's redemption.
+// readInvitation reads an invitation's row. If the invitation carries folders, and a restore may have lost its redemption or
+// cancellation, the row is returned as expired.
 func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
 	found = t.Get(rows.PrefixInvitationInfo+hash, &row)
 	row.expireIfInDoubt(t)
