@@ -98,7 +98,7 @@ func mayBeOldTrust(failure *Error) bool {
 // an outage, a partial answer replaces it only if the record or its strands have changed.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, requested bool) {
-		replacesNothing := !requested && a.Due == nil // Due is nil if the record is unchanged, or proved for the first time
+		replacesNothing := !requested && a.Due == nil // Due is nil if no entry count has risen, or on a record's first proof
 		if c.options.Refresh <= 0 || replacesNothing {
 			return
 		}

@@ -141,7 +141,7 @@ func (r *run) delete(s *strand) {
 }
 
 func (r *run) deleteFile(s *strand, name string) {
-	if s.at == s.moving { // the strand is already at the new vault; the flag keeps the move from recopying the deleted file
+	if s.at == s.moving { // already at the new vault; without the flag, the move would stop to ask if the file was lost
 		s.finishWith = "--keep-deleted"
 	}
 	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)
