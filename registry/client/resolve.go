@@ -92,7 +92,8 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	if _, isStopped := err.(stopped); isStopped {
 		return err
 	}
-	// The caller's deadline has passed. Deliver any results that are buffered behind a line whose outage retries have expired.
+	// If a response has stalled until the caller's deadline, finished results may still be buffered behind a line whose outage
+	// retries have expired. Deliver them.
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return cmp.Or(b.deliver(ctx, false), err)
 	}

@@ -14,7 +14,7 @@ import (
 type Assertion struct {
 	Client registry.ID
 	Jti    string    // a gate accepts each jti only once per client
-	Issued time.Time // the iat claim; without one, exp minus MaxAssertionLife
+	Issued time.Time // the earliest possible signing time, by the client's clock: iat, or else exp minus MaxAssertionLife
 	Until  time.Time // when ParseAssertion starts to reject the assertion
 	jwt    jwt
 }
