@@ -211,7 +211,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 
 	// Inject the faults.
 	for i, fault := range run.faults {
-		if fault == keyMissing && i > 0 { // this fault needs a restart, so inject it before the other faults
+		if fault == keyMissing && i > 0 { // this fault needs a restart, so inject it first, while the fleet still works
 			run.injectFault(unhealthy[i], fault)
 		}
 	}

@@ -39,7 +39,7 @@ type fileEntry struct {
 	state.Entry
 	batch  *state.Batch // empty for a Raft configuration entry
 	file   *verifiedFile
-	before registry.Millis // the latest value of --until that excludes this entry
+	before registry.Millis // a value of --until that stops the replay before this entry
 }
 
 func (e *fileEntry) isLastOfFile() bool { return e.Index == e.file.header.Index }

@@ -46,7 +46,7 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Compute the latest --until value that excludes this entry. Entry times are not monotonic: a preceding entry may have
+		// Compute an --until value that stops before this entry. Entry times are not monotonic: a preceding entry may have
 		// the same time or a later one. In that case, any --until value that excludes this entry also excludes the preceding
 		// entry.
 		before := r.latest
