@@ -16,7 +16,7 @@ import (
 )
 
 // Flag annotations for AnnotateFlags. Each marks a flag whose value can contain a path. The value's form is PATH for IsPath,
-// unix:PATH for IsSocket, and [ID=]PATH for IsKey.
+// and [ID=]PATH for IsKey. With IsSocket, the value contains a path only if it has the form unix:PATH.
 const (
 	IsPath   = "dcann_path"
 	IsSocket = "dcann_socket"
