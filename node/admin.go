@@ -249,7 +249,7 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error 
 	}
 
 	h := snapshot.Header()
-	// AsOf is set only in a stale backup, which is complete only up to that time.
+	// A stale backup, which the client requests with stale=true, is complete only up to h.AsOf. Other backups have no AsOf.
 	if h.AsOf != nil {
 		n.log.Warn("backup done, but it may lack writes that other nodes acknowledged",
 			"index", h.Index, "bytes", sent, "as_of", *h.AsOf)
@@ -259,8 +259,8 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) error 
 	return nil
 }
 
-// backupStallLimit is how long a client may stall while it downloads a backup. During the download, the backup's snapshot pins
-// erased data and disk space.
+// backupStallLimit is how long a client may stall while it downloads a backup. The limit is needed because the backup's snapshot
+// keeps erased data on disk, and occupies space, until the download ends.
 const backupStallLimit = 10 * time.Minute
 
 // maxClusterVersionBody is the maximum size of the body of POST /level, in bytes.

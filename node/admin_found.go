@@ -12,9 +12,9 @@ import (
 // even with the longest election timeout, and shorter than the command's own response timeout.
 const foundingTimeout = 20 * time.Second
 
-// The method found serves POST /cluster/found, and returns nil once this node is ready. While the call is in progress, the
-// founding members may bootstrap the registry. The error's kind is Conflict if the registry already exists, and Unavailable if
-// the node is still waiting for something else.
+// The method found serves POST /cluster/found, and returns nil once this node is ready. The call gives the founding members
+// permission to bootstrap the registry, for as long as it is in progress. The error's kind is Conflict if the registry already
+// exists, and Unavailable if the node is not ready in time.
 func (n *Node) found(ctx context.Context) error {
 	exists := false
 	n.withSession(func(s *session) { exists = s.store.Policy() != nil })

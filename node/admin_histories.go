@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// historyCallTime is how long one GET /histories call verifies records. The client holds the cursor, so a restart loses only
-	// one call's work.
+	// historyCallTime is how long one GET /histories call verifies records. The client passes a cursor from each call to the
+	// next, so a restart of the node loses only one call's work.
 	historyCallTime = 2 * time.Second
 
 	// The verification runs for historyBurst, and then pauses for just as long. The pauses limit how long the verification can

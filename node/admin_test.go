@@ -177,7 +177,8 @@ func TestAdminCallsAreLogged(t *testing.T) {
 	}
 }
 
-// "dcann cluster found --retry" repeats its call until all founding members are running, so a failed call is logged at INFO.
+// "dcann cluster found --retry" repeats its call until all founding members are running. Such failed calls are expected, so the
+// node logs them at INFO.
 func TestWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder

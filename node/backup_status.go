@@ -45,8 +45,8 @@ func addBackups(o *wire.Overview, profiles map[string]peerrpc.NodeProfile, now t
 	switch {
 	case len(silent) > 0: // these members are down, or run a release that does not report backups
 		o.Notes = append(o.Notes, finding+", but these members have not reported theirs: "+strings.Join(silent, ", "))
-	// A missing backup gets a note and not a warning. A backup may exist that the members do not know about, for example after
-	// one member has lost its disk.
+	// A missing backup gets a note and not a warning, because a backup may exist without the members' knowledge. For example, the
+	// member that recorded the backup may have lost its disk.
 	case o.LastBackup == nil:
 		o.Notes = append(o.Notes, finding+": take one with dcann backup, and check that the backup timers run")
 	default:

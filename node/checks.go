@@ -77,7 +77,7 @@ func (n *Node) memberChecks(s *session) readiness.CheckList {
 // registryChecks returns the checks of the registry's log, its witnesses and the root zone. "dcann cluster status" shows these
 // checks once, as the queried node sees them.
 func (n *Node) registryChecks(s *session) readiness.CheckList {
-	var objections []error // a witness's objection stops checkpoint signing
+	var objections []error // a witness that objects to the log stops the signing of checkpoints
 	for _, o := range s.cluster.WitnessObjections() {
 		objections = append(objections, errors.New("the log is not signed: "+o.Error()))
 	}
@@ -99,8 +99,8 @@ func (n *Node) registryChecks(s *session) readiness.CheckList {
 		readiness.Warn.NewCheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithoutWarningMetric())
 }
 
-// liveChecks returns the checks that "dcann cluster status" omits from its warnings, because that command prints dedicated lines
-// for the members and the cluster version.
+// liveChecks returns the checks of registry time, checkpoint age, health, peers and the cluster version. "dcann cluster status"
+// omits these checks from its warnings, because it prints dedicated lines for the members and the cluster version.
 func (n *Node) liveChecks(s *session) readiness.CheckList {
 	// Registry time is the leader's time as recorded in the entries. It never goes backwards. If a leader's clock was once too
 	// fast, registry time therefore stays ahead of a correct clock.

@@ -12,7 +12,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
-// A node picks up a changed CA file for its outgoing connections, without a restart.
 func TestCAIsReloaded(t *testing.T) {
 	t.Parallel()
 	witness := httptest.NewTLSServer(http.NotFoundHandler())

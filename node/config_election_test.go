@@ -50,7 +50,6 @@ func TestElectionTimeoutOutOfRangeIsRefused(t *testing.T) {
 	}
 }
 
-// The largest election timeout that a node accepts gives the longest leader lease that package cluster allows.
 func TestMaxElectionTimeoutMatchesMaxLeaderLease(t *testing.T) {
 	t.Parallel()
 	c := Config{ElectionTimeout: maxElectionTimeout}

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The settings scrub-every and erase-within (0 if unset) determine the cluster's three erasure scrub durations: two intervals and
-// a deadline. The deadline, EraseWithin, must be at least three times each interval.
+// Each row gives the settings scrub-every and erase-within (0 if unset), and the two intervals and the deadline that result. The
+// deadline, EraseWithin, must be at least three times each interval.
 func TestErasureScrubIntervalsAreDerivedFromSettings(t *testing.T) {
 	const hour, day = time.Hour, 24 * time.Hour
 	for _, tt := range []struct {

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The record count metrics appear only after the records have first been counted. The clock is frozen under synctest, so the
-// count's age is exact.
+// The record count metrics appear only after the first count has finished. Time is virtual, so the test can check the exact age
+// of that count.
 func TestMetricsIncludeNumberOfRecords(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		samples := func(counts state.RecordCounts) map[string]float64 {

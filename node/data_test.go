@@ -41,8 +41,8 @@ func TestDataFilesAreUnreadableByOtherUsers(t *testing.T) {
 
 	c := Config{Data: data, HTTP: "127.0.0.1:0", Admin: AdminSocketDisabled, Dev: true, MinFree: 1 << 20}
 
-	// The node starts twice. After the first start, the test loosens the permissions of the files. The second start must correct
-	// the directories.
+	// The node starts twice. After the first start, the test loosens the permissions of all files and directories. The second
+	// start must reset the directories to mode 0700.
 	for _, first := range []bool{true, false} {
 		n, err := openNode(t, c)
 		if err != nil {

@@ -64,7 +64,8 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 		return err != nil || needed > uint64(proved.Size)
 	}
 
-	// The result is from another country, or from the log of an earlier timeline.
+	// The result is from another country, or from the log of an earlier timeline. It is outdated if this registry has the record,
+	// unless the record has moved to another country.
 	view, err := store.Record(id)
 	return err == nil && view.Status != registry.Moved
 }

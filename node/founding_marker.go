@@ -20,9 +20,9 @@ import (
 const markerText = "This node's registry was founded. " +
 	"While this file exists, the node founds no second one on an empty data directory.\n"
 
-// foundingMarkers returns the possible paths of the marker file: one beside the node's key, and one in Parts.MarkerDir. It
-// returns paths only if the node has both a first policy file and a key. The key can be a checkpoint key (n.logSigner) or a TLS
-// key for the cluster.
+// foundingMarkers returns the possible paths of the marker file: one beside the node's key, and one in Parts.MarkerDir. The key
+// is the checkpoint key (n.logSigner), or else the TLS key for the cluster. The result is nil if the node has neither key, or has
+// no first policy file.
 //
 // The file name contains a hash that identifies the registry, so that a marker file does not block bootstrapping a different
 // registry. The hash covers the log's origin and public key. If the node signs no log, the hash covers the policy file instead.

@@ -62,8 +62,8 @@ func (c Config) memoryBudgets() memoryBudgets {
 // hasEnoughMemory reports whether MemoryLimit suffices for a state whose Merkle map takes mapBytes of memory.
 func (c Config) hasEnoughMemory(mapBytes int64) bool {
 	b := c.memoryBudgets()
-	// Leave out the last quarter of the budget. Only short requests may use it, and they need little of the memory that they
-	// reserve.
+	// Leave out the last quarter of the request budget. Only short requests may use that quarter, and they use little of the
+	// memory that they reserve.
 	requests := b.requests * 3 / 4
 	return b.blockCache+b.answerCache+requests+baseMemory+mapCopies*mapBytes <= c.MemoryLimit
 }

@@ -163,7 +163,7 @@ func serveCall(w http.ResponseWriter, r *http.Request, answer peerrpc.Handler) {
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(callTimeout))
 	request, err := io.ReadAll(http.MaxBytesReader(w, r.Body, peerrpc.MaxMessageSize))
-	// Clear the deadline, or it would cut off a slow response.
+	// Clear the read deadline. If it expired during a slow call, the HTTP server would cancel the request.
 	_ = control.SetReadDeadline(time.Time{})
 	if err != nil {
 		http.Error(w, "the request could not be read", http.StatusBadRequest)

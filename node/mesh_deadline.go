@@ -14,8 +14,8 @@ import (
 const (
 	chunkBytes = 32 << 10 // each chunk of this size renews the write deadline
 
-	maxWriteTimeout = peerrpc.SnapshotStallTimeout // for one chunk
-	// maxReplyTimeout is long because a node syncs a received snapshot to disk before it replies.
+	maxWriteTimeout = peerrpc.SnapshotStallTimeout // the longest wait for one chunk to be written
+	// maxReplyTimeout caps the wait for a reply. It is long, because a node syncs a received snapshot to disk before it replies.
 	maxReplyTimeout = 5 * time.Minute
 
 	// Each chunk adds chunkTransit to the wait for the reply, because written bytes may still be in the buffers of a slow link.

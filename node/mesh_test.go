@@ -189,7 +189,8 @@ func TestRaftSendsOneMessageAtATime(t *testing.T) {
 	}
 }
 
-// The Raft guard receives the name from the sender's certificate, and is also consulted on connections that are already open.
+// The filter that GuardRaft installs receives the name in the sender's certificate, not the name in the Raft message. The filter
+// also applies to connections that are already open.
 func TestRaftConnectionFromRemovedMemberIsClosed(t *testing.T) {
 	t.Parallel()
 	a, b := connect(t, func(context.Context, string, string, []byte) ([]byte, error) { return nil, nil })

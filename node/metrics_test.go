@@ -140,7 +140,7 @@ func TestMetricsTable(t *testing.T) {
 	}
 
 	for name := range listed {
-		if have[name] == "" && !strings.HasPrefix(name, "dcann_http_") { // some of these exist only after other requests
+		if have[name] == "" && !strings.HasPrefix(name, "dcann_http_") { // some HTTP metrics appear only after certain requests
 			t.Errorf("%s is in docs/reference/metrics.md, and no node has it", name)
 		}
 	}
@@ -219,7 +219,6 @@ func TestDocumentedLimitsMatchCode(t *testing.T) {
 	}
 }
 
-// TestSingleNodeReportsHealthyMetrics checks the metrics of a healthy node that runs alone.
 func TestSingleNodeReportsHealthyMetrics(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, nil)

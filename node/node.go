@@ -313,7 +313,7 @@ func (n *Node) Run(parent context.Context) error {
 		n.runDrain(ctx)
 	case <-ctx.Done():
 	}
-	failure := context.Cause(ctx) // nil unless a part has failed
+	failure := context.Cause(ctx) // nil unless a component of the node has failed
 	cancel(nil)
 
 	n.log.Info("stopping")

@@ -392,11 +392,10 @@ func TestNodeUsesNewCertificateAfterReload(t *testing.T) {
 	}
 }
 
-// A node that never ran can be closed, even twice, and releases its directory.
 func TestNodeThatNeverRanCanBeClosed(t *testing.T) {
 	t.Parallel()
 	c := Config{Data: t.TempDir(), HTTP: "127.0.0.1:0", Dev: true, MinFree: 1 << 20}
-	for range 2 { // the second round opens what the first left behind
+	for range 2 { // the second Open succeeds only if Close has released the directory
 		n, err := Open(t.Context(), c, "test", slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
@@ -421,8 +420,7 @@ func TestRunReturnsErrorWhenStateBecomesUnwritable(t *testing.T) {
 	}
 }
 
-// Free space is logged only when it crosses the minimum of 10. Here that happens when it falls to 5, and when it first rises to
-// 30.
+// The minimum free space is 10. The node must log twice: when the free space falls to 5, and when it first rises to 30.
 func TestLowDiskSpaceIsLoggedOnlyOnChange(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer

@@ -73,9 +73,9 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	return check()
 }
 
-// checkWithdrawn returns an error if the new policy p keeps an accreditation key that the root zone does not list. inForce is the
-// current policy, and c is the country's entry in the zone. The error must not advise adding the key to the zone again. Usually
-// the board has removed the key on purpose, perhaps because it was stolen.
+// checkWithdrawn returns an error if the new policy p keeps an accreditation key of the current policy (inForce) that is missing
+// from c, the country's entry in the root zone. The board has usually removed such a key on purpose, perhaps because it was
+// stolen. The error therefore advises dropping the key, not listing it again.
 func checkWithdrawn(c *federation.Country, p, inForce *registry.Policy) error {
 	var withdrawn []string
 	for _, key := range p.Accreditation {

@@ -58,7 +58,8 @@ func (n *Node) sharedSettings() map[string]string {
 	settings["withhold"] = listSetting(c.Withhold, formatWithholding)
 
 	if c.EraseWithin == 0 && c.ScrubEvery != 0 {
-		// Report this case as a different value: with only scrub-every set, tables are rewritten more often.
+		// With only scrub-every set, tables are rewritten more often, even if the deadline is the same. Mark the value, so that
+		// it differs from that of a node that sets erase-within.
 		settings["erase-within"] += " (with scrub-every alone)"
 	}
 	if n.logSigner != nil {

@@ -156,9 +156,9 @@ func (n *Node) clusterConfig(empty bool) cluster.Config {
 		c.Zone = n.zone.followed
 	}
 
-	// A marker file shows that this registry has run before. If a marker file exists, a node without data waits for another
-	// member instead of bootstrapping a second registry. While the node waits, it logs what to do if no member is left. A node
-	// with data does not need that advice, even if it was restored and is waiting for the other members.
+	// A marker file shows that this registry has run before. A node that has a marker file but no data waits for another member,
+	// instead of bootstrapping a second registry. Only such a node logs advice on what to do if no member is left. A restored
+	// node may also wait for the other members, but it has data, and needs no advice.
 	markers := n.existingMarkerFiles()
 	c.Founded = len(markers) > 0
 	log := n.log

@@ -95,8 +95,8 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 	}
 }
 
-// A generic DID client looks for errors only in the metadata, so it would mistake a bare problem document for a DID document
-// without keys.
+// A generic DID client looks for errors only in the resolution metadata. If the node sent only a problem document, such a client
+// would mistake it for a DID document without keys.
 func TestStartingNodeReturnsErrorInDIDMetadata(t *testing.T) {
 	t.Parallel()
 	n := new(Node)

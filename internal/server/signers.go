@@ -41,7 +41,7 @@ func (p *signerProbe) err() error {
 func (p *signerProbe) probe() {
 	for _, key := range p.keys {
 		_, err := key.Sign([]byte(signerProbeText))
-		if errors.Is(err, keyfile.ErrAgentBusy) { // the agent is only busy with other requests, so the server stays in service
+		if errors.Is(err, keyfile.ErrAgentBusy) { // a busy agent is not a failure, so the server stays ready
 			p.log.Warn("the server refuses some requests that need a signature", "error", err)
 		} else if err != nil {
 			if before := p.failure.Swap(&err); before == nil {

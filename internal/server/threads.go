@@ -15,8 +15,8 @@ func (p *Process) overlapDiskWaits() {
 	}
 }
 
-// needsMoreProcs reports whether to raise GOMAXPROCS. It returns false if Go has lowered GOMAXPROCS for a cgroup's CPU limit:
-// more threads would use up the quota early in each period, and the kernel would then throttle them all.
+// needsMoreProcs reports whether to raise GOMAXPROCS. It returns false if Go has lowered GOMAXPROCS for a cgroup's CPU limit.
+// More threads would use up the cgroup's CPU quota early in each scheduling period, and the kernel would then throttle them all.
 func needsMoreProcs(setting string, procs, processors int) bool {
 	limited := procs < processors
 	return setting == "" && !limited && procs < minProcs

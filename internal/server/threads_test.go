@@ -2,7 +2,6 @@ package server
 
 import "testing"
 
-// A node raises a low GOMAXPROCS, unless the operator has set that variable, or Go has lowered it for a CPU limit.
 func TestGOMAXPROCSIsRaisedOnlyOnSmallMachines(t *testing.T) {
 	for _, c := range []struct {
 		name, setting     string

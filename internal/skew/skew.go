@@ -57,8 +57,8 @@ type ServerTimeSource interface {
 	Now() (now time.Time, known bool)
 }
 
-// ClockComparison is the same moment on the local and the server clock. The two times are equal if the offset is small or
-// unknown.
+// ClockComparison holds the local time and the server's time at one moment. If the offset between the clocks is small or unknown,
+// both fields hold the local time.
 type ClockComparison struct {
 	Local  time.Time
 	Server time.Time

@@ -43,7 +43,8 @@ type hedge struct {
 	allowed func(silent int) bool
 }
 
-// inTurn tries the nodes in order, and returns the winner or -1. The "failed" slice lists the nodes that were already tried.
+// inTurn tries the nodes in order, and returns the node that gave a final response, or -1. The "failed" slice lists the nodes
+// whose attempts have already failed.
 func (h hedge) inTurn(ctx context.Context, order, failed []int) int {
 	for i, node := range order {
 		winner, hedged := h.one(ctx, node, order[i+1:], slices.Concat(failed, order[:i]))
@@ -93,8 +94,8 @@ func (h hedge) one(ctx context.Context, node int, rest, failed []int) (winner in
 	return other, hedged
 }
 
-// awaitPermission waits until hedging is allowed, or the stalled node's attempt has returned. It returns false if there already
-// is a final response.
+// awaitPermission waits until hedging is allowed, or the stalled node's attempt has returned. It returns false if ctx is done,
+// for example because the stalled node has given a final response.
 func (h hedge) awaitPermission(ctx context.Context, silent int, ended <-chan struct{}) bool {
 	for !h.allowed(silent) {
 		if !sleep(ended, HedgeDelay/20) {

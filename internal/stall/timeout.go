@@ -27,9 +27,9 @@ func (a *PeerActivity) IdleFor() time.Duration {
 	return time.Since(a.last)
 }
 
-// CancelWhenPeersIdle returns a context that is cancelled once all activities have been idle for the timeout. Idle time before
-// this call does not count. The cancellation's cause wraps a stall.UnresponsiveError and context.DeadlineExceeded. Call stop when
-// the wait is over.
+// CancelWhenPeersIdle returns a context that is cancelled once none of the peers has sent data for the timeout. Idle time before
+// this call does not count. The cancellation's cause wraps a stall.UnresponsiveError and context.DeadlineExceeded. Call the
+// returned "stop" function when the wait is over.
 func CancelWhenPeersIdle(ctx context.Context, timeout time.Duration, peerActivities ...*PeerActivity) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 

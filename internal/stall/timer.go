@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A timer runs a function at most once, on a separate goroutine. The timer's owner waits for that goroutine.
+// A timer runs a function at most once, on a separate goroutine. Unlike a time.Timer, it waits for that function when stopped.
 type timer struct {
 	delay    time.Duration
 	panicked chan any // receives the function's panic value, or nil, when the function ends

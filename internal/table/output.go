@@ -66,7 +66,7 @@ func CreateOutput(path, taskDescription string, now time.Time, nextRow func() (R
 	}
 
 	lock := flock.New(path+lockSuffix(), flock.SetFlag(fileowner.LockFileOpenFlags))
-	// Ignore errors, because the file system may not support locks.
+	// Ignore an error from TryLock, because the file system may not support locks.
 	if locked, err := lock.TryLock(); !locked && err == nil {
 		return nil, fmt.Errorf("another dcann is writing %s", path)
 	}
@@ -179,7 +179,7 @@ func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
 
 // Save durably records that results have been written for the given rows, in addition to the rows saved earlier.
 func (o *Output) Save(finishedRows []Row, callerCounters map[string]int, now time.Time) (err error) {
-	if len(finishedRows) > 0 { // a run that adds nothing must not extend the life of old results
+	if len(finishedRows) > 0 { // only a new result restarts the maxPause period
 		o.Saved = now
 	}
 	for _, row := range finishedRows {

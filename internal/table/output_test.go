@@ -107,8 +107,8 @@ func TestMismatchedOrStaleProgressFileIsDiscarded(t *testing.T) {
 	}
 }
 
-// The resume window starts at the last result, so that a long run can be resumed. Attempts that add no result do not extend the
-// window.
+// A run stays resumable for maxPause after its last result, however long ago it began. An attempt that adds no result does not
+// extend this period.
 func TestProgressFileDoesNotExpireWhileRowsAreAdded(t *testing.T) {
 	path := interrupted(t)
 	for _, run := range []struct {

@@ -204,7 +204,7 @@ func TestFindColumnLocatesStrandColumn(t *testing.T) {
 func TestWriterEscapesFormulas(t *testing.T) {
 	var out bytes.Buffer
 
-	// The added column "status" replaces the input's column of that name, and comes after the other named columns.
+	// The input's own column "status" is dropped. The added column "status" is written after the columns "=a" and "b".
 	w := NewWriter(&out, ";", []string{"=a", "status", "b"}, []string{"status"})
 	_ = w.WriteHeader()
 	for _, cells := range [][]string{{"=1+1", "old", " @x"}, {"-1,5"}, {"+49 30", "", "-2+3", "a;b"}, {"\t=x", "", "＝1"}} {

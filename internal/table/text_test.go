@@ -6,8 +6,6 @@ import (
 	"testing"
 )
 
-// EscapeFormulas adds apostrophes so that a spreadsheet does not run a cell as a formula. Its second argument is the file's
-// separator.
 func TestEscapedFormulasMatchVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/text.json")
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"time"
 )
 
-// SleepIfMonthEndsWithin(time.Hour) sleeps until the next month if at most an hour of this one is left. Time is virtual here.
 func TestSleepIfMonthEndsWithinSleepsOnlyNearMonthEnd(t *testing.T) {
 	RunInVirtualTime(t, func(t *testing.T) {
 		newYear := time.Date(2051, time.January, 1, 0, 0, 0, 0, time.UTC)

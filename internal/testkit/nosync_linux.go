@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// For speed, tests without the e2e tag skip fsync. E2E tests, benchmarks and other programs do not.
+// For speed, tests without the e2e tag skip fsync. E2E tests, benchmarks and other programs still sync.
 func init() {
 	if testing.Testing() && !benchmarking() {
 		_ = skipSyncs() // without seccomp the tests just take longer

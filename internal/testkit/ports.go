@@ -111,8 +111,8 @@ func (r reservation) release() {
 }
 
 func canListen(address string) error {
-	// Prevent forks, because a child would keep the listener open until it calls exec. On macOS, net.Listen takes this lock
-	// itself.
+	// Prevent forks while the listener is open, because a forked child would keep the port in use until it calls exec. On macOS,
+	// net.Listen takes ForkLock itself.
 	if runtime.GOOS != "darwin" {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()

@@ -63,7 +63,7 @@ func TestReservedPortCannotBeReservedTwice(t *testing.T) {
 }
 
 func TestPortWithListenerCannotBeReserved(t *testing.T) {
-	// Find two free ports in a row (the offsets 0 and 1 from base), listen on the second, and give up the reservation.
+	// Reserve two consecutive ports, listen on the second one, and then release the reservation.
 	base, held, err := reserve("127.0.0.1", 0, 1)
 	if err != nil {
 		t.Fatal(err)

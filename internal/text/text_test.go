@@ -2,8 +2,7 @@ package text
 
 import "testing"
 
-// EscapeControls escapes everything that a terminal would interpret: control characters, bidirectional text controls, and invalid
-// UTF-8.
+// The cases include bidirectional text controls and invalid UTF-8, which a terminal would also interpret.
 func TestControlCharactersAreEscaped(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{

@@ -14,7 +14,6 @@ import (
 	"github.com/dcann/dcann/internal/durable"
 )
 
-// Directories and files created by MakeDir and ReplaceFileOnFS survive a power failure that loses all unsynced data.
 func TestNewFilesAndDirectoriesSurvivePowerFailure(t *testing.T) {
 	t.Parallel()
 	disk := vfs.NewCrashableMem()

@@ -4,16 +4,16 @@ import (
 	"sync/atomic"
 )
 
-// ChangeCounter is a snapshot of one change counter. Each record maps to a slot, and a node increments the slot's counter when
-// the record changes.
+// ChangeCounter is the value of one counter at one time. A node keeps an array of counters, and maps each record to a slot in
+// that array. When a record changes, the node increments the counter in the record's slot.
 type ChangeCounter struct {
 	Slot  uint32
 	Value uint64
 }
 
-// ChangeStamp records the versions of the records that a response was built from. The stamp is taken before the records are read,
-// so a change during the read immediately invalidates the response. The zero ChangeStamp is never current. A ChangeStamp is valid
-// only in this process, because the version counters reset on restart.
+// ChangeStamp holds the change counters of the records that a response was built from. The stamp is taken before the records are
+// read, so a change during the read immediately invalidates the response. The zero ChangeStamp is never current. A ChangeStamp is
+// valid only in this process, because the counters are reset by a restart.
 type ChangeStamp struct {
 	n      int              // total number of counters in the fields "inline" and "more"
 	inline [4]ChangeCounter // the first counters, stored without an allocation

@@ -63,7 +63,7 @@ type Proof struct {
 	// Current reports whether a cached copy of the view may still be used. It takes the place of Record.Stamp.
 	Current func() bool
 
-	// Incomplete is set if the view is incomplete, and gives the reason. It is sent as wire.DocumentMetadata.Incomplete.
+	// Incomplete is the reason why the view is incomplete, or empty. It is sent as wire.DocumentMetadata.Incomplete.
 	Incomplete registry.Withheld
 
 	LastEndpoints []registry.Endpoint // set for a deactivated organisation

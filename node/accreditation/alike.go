@@ -37,8 +37,8 @@ const (
 	minNear, maxNear = 6, 40
 )
 
-// keysOf returns the index keys of an entry. Two entries are look-alikes if they share a key. Each key begins with the value for
-// LookAlike.By.
+// keysOf returns the index keys of an entry. Two entries are look-alikes if they share a key. Each key begins with "name:" or
+// "LEI:", which FindLookAlikes reports as LookAlike.By.
 //
 // To match names that differ in one letter, the keys include the name with each letter removed in turn. Digits must match
 // exactly: "Firm 1" is not "Firm 2".

@@ -48,8 +48,8 @@ type Decision struct {
 	// HandedIn is true if Operation is an update that the registry does not have yet. The update is sent together with Status.
 	HandedIn bool `json:"handedIn,omitzero"`
 
-	// Public is true if a decline is to be signed and sent to the registry. It is false for an organisation that was accredited
-	// before, and in files and notes written by releases before 0.17.0.
+	// Public is true if a decline is to be signed and sent to the registry. A decline stays private if the organisation was
+	// accredited before. Public is also false in files and notes written by releases before 0.17.0.
 	Public bool `json:"public,omitzero"`
 }
 
@@ -295,7 +295,7 @@ func (d Decision) warnings() []string {
 	}
 	if d.Accreditation.Epoch > 0 && d.Epoch > d.Accreditation.Epoch {
 		all = append(all, epochRises(d.Epoch))
-	} else if d.Epoch > 1 { // warn anyway: if the unverified d.Accreditation overstates the epoch, d.Epoch still raises it
+	} else if d.Epoch > 1 { // d.Accreditation is unverified and may overstate the epoch, so d.Epoch may still be a rise
 		all = append(all, fmt.Sprintf("unless its epoch is %d already, the permissions that people gave to it end", d.Epoch))
 	}
 	return all

@@ -34,8 +34,7 @@ func signingPrompt(t *testing.T, decisions ...Decision) string {
 	return outbound.RedactURLsInText(strings.Join(f.Describe(), "\n"))
 }
 
-// The prompt of "dcann sign" must show the signer what each approval means. The epoch is the version of a company's legal
-// identity.
+// The prompt of "dcann sign" must show the signer what each approval means.
 func TestSigningPromptShowsDetailsAndWarnings(t *testing.T) {
 	renamed := applicationOf(t, "Buyer", 1)
 	renamed.accredited = applicationOf(t, "Seller", 1).Head.Record

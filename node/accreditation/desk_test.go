@@ -51,7 +51,7 @@ func TestClerkCanTurnApplicationIntoSignedDecision(t *testing.T) {
 		form.Set("note", "=1+1 <b>")
 		browse(t, page, form, 200, "Declined (1)")
 
-		// Approving a company as sold raises its epoch, the version of its legal identity.
+		// Approving a company as sold raises its epoch.
 		page, form = open(sold, "approved", "")
 		browse(t, page, form, 409, "Say whether the organisation has the same owner")
 		form.Set("owner", "new")

@@ -115,8 +115,8 @@ func (f *DecisionFile) awaitAgreedTime(ctx context.Context, c *client.Client, st
 	}
 
 	at := agreedTime(update)
-	// The registry rejects an update that retires a key if it arrives early. Add a margin, because registryTime has only whole
-	// seconds.
+	// If the update retires a key, the registry rejects it before the agreed time. Wait a little longer, because registryTime is
+	// accurate only to a second.
 	if walletdir.RetiresKeyAtIssueTime(update.Content) {
 		at = at.Add(2 * time.Second)
 	}

@@ -16,8 +16,8 @@ type LookAlikeIndex struct {
 	replaced map[registry.ID]bool // the organisations that have an entry in the "newer" table
 }
 
-// NewLookAlikeIndex indexes the entries. Lookups return applicants last, so that a flood of applications cannot hide the
-// established organisation that they imitate.
+// NewLookAlikeIndex indexes the entries. A search returns established organisations before applicants, so that a flood of
+// applicants cannot push the organisation that they imitate out of the results.
 func NewLookAlikeIndex(entries []*Entry) LookAlikeIndex {
 	return LookAlikeIndex{listed: newKeyTable(entries)}
 }

@@ -33,7 +33,6 @@ func (c *country) expectWaiting(n int) {
 	browse(c.t, c.url+"/metrics", nil, 200, fmt.Sprintf("\ndcann_applications_waiting %d\n", n))
 }
 
-// The queue lists new companies, changed names and new uses, each with its warnings.
 func TestQueueIncludesNewAndChangedApplicants(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		used := c.apply("Firm 1")
@@ -123,7 +122,7 @@ func TestDeclinedApplicationLeavesQueueUntilCorrected(t *testing.T) {
 		decisions := declineAtDesk()
 		c.expectWaiting(1)
 
-		// Files from earlier releases have no "public" member. Those releases promised that a decline is never signed.
+		// Rename the JSON member "public", to imitate a file from an earlier release. Those releases never signed a decline.
 		expectNothingToSign(strings.Replace(decisions, `"public"`, `"unknown"`, 1))
 
 		signed := c.sign([]byte(decisions))

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The values of Outcome.Result. The result can also be Declined, which is not a failure: the clerk's decline was carried out.
+// The values of Outcome.Result. Result can also be the verdict Declined, which means that the decline has taken effect.
 const (
 	Accredited        = "accredited"
 	AlreadyAccredited = "already-accredited"
@@ -87,7 +87,7 @@ func (f *DecisionFile) Send(ctx context.Context, c *client.Client, printf func(f
 				o.Result = string(Declined)
 			}
 			if o.Result == NoResponse {
-				return err // cancel the other submissions, which would wait just as long
+				return err // cancel the other submissions, which would probably get no response either
 			}
 			return nil
 		})

@@ -58,8 +58,8 @@ func (s *localState) sealedValue() []string {
 	return last.value
 }
 
-// writtenValue returns the Dcann-Index header for the response to a write that was applied at the given index. The leader has
-// applied the write, but this node may still be behind.
+// writtenValue returns the Dcann-Index header for the response to a write at the given Raft index. The value is the later of that
+// index and this node's applied index, because this node may not have applied the write yet.
 func (s *localState) writtenValue(index wire.Cursor) []string {
 	if s.appliedCursor().Before(index) {
 		return []string{index.String()}

@@ -170,7 +170,7 @@ func TestWriteResponseIncludesRaftIndex(t *testing.T) {
 		}
 
 		// The stubbed cluster reports the index 1<<40, far ahead of this node. The batch's second line is invalid, so it gets no
-		// index. The variable "known" says whether the operation had been accepted before.
+		// index. If "known" is true, the cluster reports the operation as a duplicate.
 		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
 		for _, known := range []bool{false, true} {
 			status := http.StatusCreated
@@ -265,8 +265,7 @@ func TestLaggingNodeCatchesUpBeforeEnforcingCreationLimit(t *testing.T) {
 	})
 }
 
-// TestEvery503ResponseHasRetryAfterHeader checks that every 503 has Retry-After, and that every wait for the cluster has a
-// timeout.
+// The test also checks that every wait for the cluster has a timeout.
 func TestEvery503ResponseHasRetryAfterHeader(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -31,7 +31,7 @@ func ndjson[T any](t testing.TB, body []byte) []T {
 	return list
 }
 
-// A batch lookup returns one line for each identifier, in order. A bad identifier fails only its own line.
+// A bad identifier fails only its own line. The lines are in the order of the request.
 func TestBatchLookupReturnsOneLinePerIdentifier(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -132,7 +132,7 @@ func (s proofHandlers) renderBundles(
 
 	lines := 0
 
-	// The client's rate limit is charged one request for every wire.ScanCost log entries that were read.
+	// Count the log entries that are read. Every wire.ScanCost entries count as one request against the client's rate limit.
 	read := 0
 	// The charge applies even if the client has disconnected.
 	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }()
@@ -140,7 +140,7 @@ func (s proofHandlers) renderBundles(
 	err := s.state.Log().ForEachBundle(ctx, ids, policyFrom, lookup.EntriesPerRenderStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil: // the proof failed, or is too large for one render step, so the client must request it separately
+		case b == nil: // the proof failed, or has too many entries, so the client must request it separately
 			line = []byte("{}")
 			read += lookup.EntriesPerRenderStep
 		case b.Record == nil: // the policy

@@ -73,7 +73,6 @@ func TestProviderChangeInvalidatesCache(t *testing.T) {
 	})
 }
 
-// A read with If-None-Match gets 304 while the response is unchanged, and 200 with a new ETag once it has changed.
 func TestConditionalReadReturns304IfUnchanged(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -177,7 +176,6 @@ func (f *fixture) cacheHits() float64 {
 	return 0
 }
 
-// A response is cached after its second request, and noCache bypasses the cache.
 func TestResponseIsCachedAfterSecondRequest(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -156,7 +156,7 @@ func TestShortAndCachedResponsesAreNotCompressed(t *testing.T) {
 			}
 		}
 
-		f.followEvents(wire.PathEvents, "Accept-Encoding", "gzip").event() // a line of JSON
+		f.followEvents(wire.PathEvents, "Accept-Encoding", "gzip").event() // the event must parse as uncompressed JSON
 		if a := f.do("HEAD", wire.PathOrganisations, nil, "Accept-Encoding", "gzip").want(t, 200); a.Header.Get("Content-Length") != "" {
 			t.Errorf("HEAD with gzip: got %v, want no Content-Length", a.Header)
 		}

@@ -16,7 +16,7 @@ type sharedCache struct {
 	path        string
 	via         bool // the cache adds a Via header
 	dropsOrigin bool
-	revalidates bool // if false, the cache reuses the stored response, as for collapsed requests
+	revalidates bool // if false, the cache serves the stored response without asking the node
 	stored      http.Header
 }
 

@@ -28,7 +28,7 @@ type eventPage struct {
 	next  wire.Cursor
 	count int           // the number of events
 	more  bool          // the page is full, so the log may have more events
-	end   uint64        // the end of the log when the page was rendered
+	end   uint64        // the log's end position when the page was rendered
 	took  time.Duration // how long rendering took
 }
 

@@ -155,7 +155,7 @@ func (c *OpenAPISpec) FailOnUntestedResponses() {
 
 	paths, _ := c.ResolveJSONPointer("#/paths")
 	for path, item := range paths {
-		for method := range item.(map[string]any) { // "parameters" has no responses
+		for method := range item.(map[string]any) { // the key "parameters" is not a method, but is harmless: it has no responses
 			pointer := "#/paths" + member(path) + member(method) + "/responses"
 			responses, _ := c.ResolveJSONPointer(pointer)
 			for _, status := range slices.Sorted(maps.Keys(responses)) {

@@ -272,7 +272,7 @@ func TestRegistryTimeMustLieBetweenSubmitAndAck(t *testing.T) {
 		},
 	}
 
-	for i := range s.Events { // the clock of the clients' machine was stepped forward
+	for i := range s.Events { // simulate a 500 ms forward step of the clients' wall clock
 		s.Events[i].Call = s.Events[i].Call - ms(500)
 		s.Events[i].Skew = ms(500)
 		if s.Events[i].Return != UnknownReturnTime {

@@ -72,7 +72,8 @@ func submit(s chain, i in, o out) (bool, chain) {
 
 	switch o.outcome {
 	case Unknown:
-		// Assume that the write took effect. If it never did, the checker can order it last, where no other call observes it.
+		// Assume that the write took effect. If the write was in fact lost, the checker can place it after all other calls, where
+		// none of them observes it.
 		return true, after
 	case OK:
 		return known || fits, after

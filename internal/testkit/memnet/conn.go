@@ -125,7 +125,8 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		// After a partial write, go round the loop again before waiting. If the reader has closed, nothing would end the wait.
+		// Wait only if nothing was written. A partial write has just filled the buffer, so the check for a closed reader must run
+		// again first: a closed reader would never wake this writer.
 		if fits == 0 {
 			p.changed.Wait()
 		}

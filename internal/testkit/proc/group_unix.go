@@ -34,7 +34,8 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setpgid = true
 	cmd.SysProcAttr.Pgid = leader.Process.Pid
-	// Some servers signal their whole group, so wait until the shell ignores those signals before starting cmd.
+	// Some servers signal their whole process group. The shell prints a line once it ignores such signals, so wait for that line
+	// before starting cmd.
 	_, err = trapped.Read(make([]byte, 1))
 	if err == nil {
 		err = cmd.Start()

@@ -93,8 +93,8 @@ func (r *Registry) Fork() *Registry {
 	return &f
 }
 
-// RestoreFromBackup simulates restoring r from a backup. It returns a fork of that backup. The fork is on the next timeline, and
-// has a new log origin.
+// RestoreFromBackup returns the registry that results from restoring r from a backup. The result is a copy of the backup, with
+// the timeline number after r's, and a new log origin.
 func (r *Registry) RestoreFromBackup(backup *Registry) *Registry {
 	f := backup.Fork()
 	f.TimelineNumber = r.TimelineNumber + 1

@@ -21,7 +21,8 @@ func ReplaceIPWithLocalhost(address string) string {
 	return strings.Replace(address, "127.0.0.1", "localhost", 1)
 }
 
-// StartGate starts a node and a gate with s.Program. It stores two grants, and two files named "kept" and "deleted".
+// StartGate starts a node and a gate with s.Program. It uploads the files "kept" and "deleted", deletes the second one, and
+// approves two grants.
 func (s *Site) StartGate(flags ...string) Gate {
 	s.T.Helper()
 	s.StartSingleNode()

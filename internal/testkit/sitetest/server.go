@@ -116,8 +116,8 @@ func (s *Site) EnableLogFiles() { s.keepsLogs = true }
 // LogFile returns the path of the file to which the named server logs after a call to EnableLogFiles.
 func (s *Site) LogFile(serverName string) string { return s.Path(serverName + ".log") }
 
-// lastLines returns the last lines of each log file, for the test's output. The lines are copied there because the log files are
-// lost when CI deletes its machine.
+// lastLines returns the last three lines of each log file. They go into the test's output, because the log files are lost when CI
+// deletes its machine.
 func (s *Site) lastLines() string {
 	var text strings.Builder
 	files, _ := filepath.Glob(s.LogFile("*"))

@@ -17,8 +17,8 @@ import (
 func (r *row) ContradictedDecision() *note { return cmp.Or(r.unapproved(), r.overruled()) }
 
 // The method unapproved detects an application that is accredited in the registry, although the clerks' last decision on it was
-// not an approval. The method returns that decision, or nil. It reads the notes newest first, and stops at an approval, because
-// an approval covers the whole record.
+// not an approval. It returns that decision, or nil. It reads the notes newest first. An approval covers the whole record, so
+// notes that are older than an approval do not matter.
 func (r *row) unapproved() *note {
 	accredited := func(use string) bool { return slices.Contains(r.Accredited, use) }
 	for i, n := range r.Notes {
@@ -38,9 +38,9 @@ func (r *row) unapproved() *note {
 	return nil
 }
 
-// overruled returns the clerks' last decision if a submitted file has put an earlier decision into effect instead, or else nil.
-// The earlier decision is a decline or an approval. Two approvals differ if they disagree on whether the owner has changed, and
-// so set different epochs.
+// The method overruled detects that an outdated file was submitted: the registry shows an earlier decline or approval, and not
+// the clerks' last decision. It returns the last decision in that case, and otherwise nil. Two approvals count as different
+// decisions if they set different epochs, that is, if they disagree on whether the owner has changed.
 func (r *row) overruled() *note {
 	if len(r.Notes) == 0 {
 		return nil

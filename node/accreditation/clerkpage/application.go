@@ -110,7 +110,7 @@ func (d *Server) application(w http.ResponseWriter, r *http.Request) error {
 	return show(w, http.StatusOK, "application", v.Name, v)
 }
 
-// showEnded shows a revoked or closed organisation with its notes. The error argument explains the organisation's state.
+// showEnded shows a revoked or closed organisation with its notes. The error "why" explains the organisation's state.
 func (d *Server) showEnded(w http.ResponseWriter, typed string, why error) error {
 	id, _ := input.ParseID(typed) // Server.read has already validated the ID
 	r := &row{Entry: accreditation.Entry{ID: id}}

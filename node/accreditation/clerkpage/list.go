@@ -21,9 +21,8 @@ type row struct {
 	reopened bool // true if the organisation was declined in the registry, but is back in the queue; see setNotes
 }
 
-// CurrentDecision returns the clerks' current decision, which is the newest note if that note applies to the current application.
-// Failing that, an organisation that has left the queue gets the note from ContradictedDecision, if any. Otherwise the verdict is
-// empty.
+// CurrentDecision returns the newest note if that note applies to the current application. Otherwise, if the organisation has
+// left the queue, it returns the note from ContradictedDecision. If neither exists, it returns a note with an empty verdict.
 func (r *row) CurrentDecision() note {
 	if len(r.Notes) > 0 && r.Notes[0].appliesTo(&r.Entry) {
 		return r.Notes[0]
@@ -59,10 +58,11 @@ func (r *row) HasChangedSinceDecision() bool {
 	return r.Waits != "" && len(r.Notes) > 0 && r.Notes[0].Verdict != "" && !r.Notes[0].appliesTo(&r.Entry)
 }
 
-// The method settled reports whether the organisation needs no attention: it is not in the queue, and has no alarm.
+// The method settled reports whether the organisation needs no attention: it is not in the queue, and its status does not
+// contradict the clerks' decision.
 func (r *row) settled() bool { return r.Waits == "" && r.ContradictedDecision() == nil }
 
-// rows returns the rows that await a decision or have an alarm, oldest first. It does not fill in their look-alikes.
+// rows returns the rows that are not settled, oldest first. It does not fill in their look-alikes.
 func (d *Server) rows(l *listing) ([]*row, error) {
 	rows := make([]*row, len(l.open))
 	for i, e := range l.open {
@@ -78,8 +78,8 @@ func (d *Server) rows(l *listing) ([]*row, error) {
 
 const rowsPerPage = 50
 
-// position returns the row's sort key, which is also its pagination cursor. Open rows sort before settled ones, and each group is
-// in the order of accreditation.CompareOldestFirst.
+// position returns the row's sort key, which is also its pagination cursor. Rows that need attention sort before settled rows.
+// Each group is in the order of accreditation.CompareOldestFirst.
 func (r *row) position() string {
 	return fmt.Sprintf("%t-%020d-%s", r.settled(), r.Since.Millis(), r.ID)
 }
@@ -129,7 +129,7 @@ func (d *Server) currentRows(ctx context.Context) (*listing, []*row, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, rereadWait)
 	defer cancel()
-	// Ignore errors, because the page says how old its list is.
+	// After an error, the cached entries are shown. That is acceptable, because the page says how old its list is.
 	entries, _ := accreditation.FetchEntries(ctx, d.client, sent)
 	for _, e := range entries {
 		l = d.cache.update(e)
