@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// format is the version of the file format. It is stored in metaBucket. In linksBucket, a key is the SHA-256 of an account's sub
-// claim, and the value is an AccountLink in JSON.
+// format is the version of the file format. It is stored in metaBucket. In linksBucket, a key is the SHA-256 of an account's
+// OpenID Connect "sub" claim, and the value is an AccountLink in JSON.
 const format = 1
 
 var metaBucket, linksBucket, formatKey = []byte("meta"), []byte("links"), []byte("format")

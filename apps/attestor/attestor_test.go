@@ -309,7 +309,8 @@ func TestAccountIsLinkedToOnlyOneActivePassport(t *testing.T) {
 	s.SetLookupFault(s.alice.ID, gatetest.RespondNotFoundWithoutProof) // the registry claims, without proof, that the passport is gone
 	expect(second, attest.ReasonAccountAlreadyLinked)
 	s.SetLookupFault(s.alice.ID, nil)
-	// The new key outranks the key that Deactivate signs with.
+	// Add a key that outranks the key that Deactivate signs with. The new key could undo the deactivation, so the deactivation is
+	// not final until the recovery window has passed.
 	s.alice.Rotation = slices.Insert(s.alice.Rotation, 0, testkit.Key().Public().Multikey())
 	s.alice.PublishChanges()
 	s.alice.Deactivate()

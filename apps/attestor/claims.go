@@ -62,11 +62,11 @@ func (l *login) unverify(claims map[string]any, their string) {
 	}
 }
 
-// isTrue also accepts the string "true", because some identity providers send flags as strings.
+// isTrue reports whether a flag is true or the string "true". Some identity providers send flags as strings.
 func isTrue(flag any) bool  { return flag == true || flag == "true" }
 func isFalse(flag any) bool { return flag == false || flag == "false" }
 
-// hasFlag reports whether OpenID Connect defines NAME_verified for a claim.
+// hasFlag reports whether OpenID Connect defines a "verified" flag for the claim, such as email_verified for email.
 func hasFlag(name string) bool { return name == "phone_number" || name == "email" }
 
 // The method renamed converts the identity provider's claim names to the attestor's, and omits the claims that are marked as
@@ -82,7 +82,8 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		their := cmp.Or(l.Names[name], name)
 		flag := theirs[their+"_verified"]
 		otherFlag := theirs[name+"_verified"]
-		// If the identity provider has its own claim with this name, otherFlag describes that claim and does not apply here.
+		// Suppose that the provider's msisdn is renamed to phone_number. If the provider also sends a phone_number claim, then
+		// phone_number_verified describes that claim, and not msisdn.
 		if theirs[name] != nil {
 			otherFlag = nil
 		}

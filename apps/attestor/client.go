@@ -96,7 +96,8 @@ func (l *login) push(ctx context.Context, form url.Values, now time.Time) (strin
 
 	answer, err := l.post(ctx, form, l.secret() != "")
 	if err == nil && answer.Error == "invalid_client" && l.secret() != "" {
-		// Basic authentication failed, so retry with the secret in the form. The metadata does not say which of the two to use.
+		// Basic authentication failed, so retry with the secret in the form. The provider's metadata does not say which
+		// authentication method to use.
 		form.Set("client_secret", l.secret())
 		answer, err = l.post(ctx, form, false)
 	}

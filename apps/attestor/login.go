@@ -39,7 +39,6 @@ type pending struct {
 	Until                     int64
 }
 
-// authorize checks a wallet's request, and redirects the browser to the identity provider.
 func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	p := pending{Redirect: q.Get("redirect_uri"), State: q.Get("state"), Challenge: q.Get("code_challenge"),

@@ -35,8 +35,8 @@ type issued struct {
 	taken   bool // true while a token request is redeeming the code
 }
 
-// codes holds the authorization codes and the used assertions, so that neither can be used twice. They are only in memory, so a
-// restart ends every login in progress.
+// codes holds the unredeemed authorization codes, and the signed assertions with which wallets have authenticated. It ensures
+// that each is used only once. Both are kept only in memory, so a restart ends every login in progress.
 type codes struct {
 	mu         sync.Mutex
 	byCode     map[string]issued
@@ -44,7 +44,7 @@ type codes struct {
 	assertions map[string]time.Time // used assertions, with their expiry times
 }
 
-// add returns a new code. It invalidates the account's previous code, so one customer cannot use up maxCodes.
+// add returns a new code. It invalidates the account's previous code, so that one customer cannot reach maxCodes alone.
 func (c *codes) add(i issued) (string, *refusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

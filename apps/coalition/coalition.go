@@ -29,7 +29,7 @@ type Config struct {
 	Company  *company.Company // must use Signer
 	Resolver *resolver.Resolver
 	Rows     storage.Rows
-	// Marker is the path of the file that lists the published periods. A restore does not change this file.
+	// Marker is the path of the file that records the last published period. A restore does not change this file.
 	Marker    string
 	Questions *compare.Questions
 
@@ -40,7 +40,7 @@ type Config struct {
 	// it could list.
 	Providers func(context.Context) ([]registry.ID, error)
 
-	// Poll, Wait and MaxMembers are settings. Wait is measured from the first attempt to publish a table.
+	// The help tags describe these three settings. Wait is measured from the first attempt to publish a table.
 	Poll       time.Duration `default:"15m" min:"1s" max:"24h" help:"how often to poll vaults for members who joined or left: 1s to 24h"`
 	Wait       time.Duration `default:"6h" max:"168h" help:"how long a table waits for an unreachable vault: 0 to 168h"`
 	MaxMembers int           `default:"100000" min:"1" help:"maximum members per vault; no table is published while a vault exceeds it"`

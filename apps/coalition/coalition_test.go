@@ -71,7 +71,7 @@ func TestNoiseIsAddedToEveryTableCell(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		noisy := make([]bool, s.Questions.TableCellCount())
-		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // the chance that one cell is 0 in all 60 rounds is 3^-60
+		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell gets zero noise 60 times with probability 3^-60
 			s.nextPeriod(nil)
 			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.servedTable(), s.self.ID, &s.self.Record.Record)).Counts {
 				noisy[cell] = noisy[cell] || n != 0

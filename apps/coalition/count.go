@@ -49,8 +49,8 @@ const (
 
 // reading is the result of reading one member's answer.
 type reading struct {
-	// The field "from" is the stored grant. The field "at" is its last successor, or the stored grant itself if it has no
-	// successor.
+	// The field "from" is the grant that the store lists. The field "at" is the newest successor found for that grant. The two
+	// are equal if the grant has not been replaced.
 	from, at member
 	outcome  GrantOutcome
 	passport registry.ID
@@ -58,7 +58,7 @@ type reading struct {
 	cell     int
 }
 
-// readAll reads the answers of all members, and forgets the grants that have ended.
+// readAll reads the answers of all members, and removes the grants that have ended from the store.
 func (c *Coalition) readAll(ctx context.Context) ([]reading, error) {
 	gates, err := c.store.gates(ctx)
 	if err != nil {
@@ -101,7 +101,7 @@ func (c *Coalition) readGate(ctx context.Context, provider registry.ID) (all []r
 
 	ctx, cancel := context.WithTimeout(ctx, gateTimeout+time.Duration(len(all))*timeoutPerMember)
 	defer cancel()
-	// Retry while each round makes progress, because the gate may only have been busy.
+	// Retry the unreadable answers, because the gate may only have been busy. Stop when a round makes no progress.
 	for left := len(all); ; {
 		unread := c.readRest(ctx, all)
 		if unread == 0 || unread == left || !timeutil.Sleep(ctx, time.Second) {

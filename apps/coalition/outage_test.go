@@ -178,7 +178,7 @@ func TestOnlyFailedReadsAreRetried(t *testing.T) {
 }
 
 // With MaxMembers = 1, only one of the two members can be counted. By joining, one person could displace the other and so change
-// two of the table's counts. The noise only hides a change in one count.
+// two of the table's counts. The noise hides a change in only one count, so the table must not be published.
 func TestTableIsWithheldWhenMemberLimitIsExceeded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -43,7 +43,7 @@ type release struct {
 type gateRow struct {
 	Cursor  string `json:"cursor"` // the position of the last receipt read
 	Members int    `json:"members"`
-	// Dropped is the cursor from which to reread the receipts. It is set if a grant was dropped because of MaxMembers.
+	// Dropped is the cursor just before the first grant that was not stored because of MaxMembers. It is nil if there is none.
 	Dropped *string `json:"dropped,omitzero"`
 }
 
@@ -55,7 +55,7 @@ type member struct {
 
 func (m member) key() string { return prefixMember + string(m.provider) + "/" + string(m.grant) }
 
-// change adds or removes a member.
+// change is the addition (if live is true) or removal of a member.
 type change struct {
 	member
 	live  bool
@@ -147,7 +147,6 @@ func (s store) rewind(ctx context.Context, provider registry.ID, limit int) (*st
 	})
 }
 
-// The method "has" reports whether the store lists m.
 func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
 		found, err = storage.GetJSON(r, m.key(), new(int64))

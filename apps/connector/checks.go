@@ -40,7 +40,7 @@ func (c *Connector) ReadinessChecks() readiness.CheckList {
 	}
 }
 
-// The type health runs background checks of the store and of the company's record.
+// The type health checks the store and the company's record in the background, and keeps the latest result.
 type health struct {
 	config Config
 	last   atomic.Pointer[healthResult]

@@ -112,7 +112,8 @@ func (s *fixture) runWithKills() {
 		return slices.ContainsFunc(s.received()[seen:], func(a attempt) bool { return a.ID == s.unanswered })
 	})
 
-	// Losing the notices forces the surviving connector to poll. It starts polling once it has taken over the lease.
+	// Drop the gate's notices, so that the surviving connector has to poll the grant feed. It starts polling once it has taken
+	// over the lease.
 	s.loseNotices.Store(true)
 	s.revoke(all[0])
 	s.awaitWebhooks(all)

@@ -239,7 +239,6 @@ func (s *fixture) send(p *process, kind string, jar http.CookieJar, r *http.Requ
 	return reply{}, false
 }
 
-// log returns the combined server logs of every run of every connector.
 func (s *fixture) log() string {
 	var all strings.Builder
 	for _, p := range s.connectors {

@@ -22,8 +22,9 @@ type timelineRow struct {
 	// BackedUp is the time of the last backup. If a newer backup of this timeline exists, the store was rolled back.
 	BackedUp time.Time `json:"backedUp,omitzero"`
 
-	// Credible is the last backup time that was not in the far future. While BackedUp is in the far future, the connector uses
-	// Credible instead. BackedUp is not overwritten, because it may be correct and the current clock may be wrong.
+	// Credible is the latest backup time that was at most a day ahead of the clock. While BackedUp is further ahead than that,
+	// the connector uses Credible instead. BackedUp is not overwritten, because it may be correct and the current clock may be
+	// wrong.
 	Credible time.Time `json:"credible,omitzero"`
 }
 
@@ -109,7 +110,6 @@ func (row *timelineRow) read(r storage.Reader) error {
 	return json.Unmarshal(value, row)
 }
 
-// begin fills in the row for a new timeline, and stores the row.
 func (row *timelineRow) begin(t storage.Tx) error {
 	*row = timelineRow{ID: rand.Text()}
 	return storage.PutJSON(t, keyTimeline, row)

@@ -14,7 +14,6 @@ import (
 	"github.com/dcann/dcann/internal/retry"
 )
 
-// maxResponse is the maximum number of bytes read from a response.
 const maxResponse = 1 << 20
 
 // polling is the retry policy with which the demo waits for a server to start, or for a cache or the root zone to refresh.

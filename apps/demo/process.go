@@ -35,7 +35,6 @@ type process struct {
 	ended chan struct{} // closed when the process has ended
 }
 
-// command returns the command-line arguments for dcann.
 func (n *process) command() (args []string) {
 	if n.config != "" {
 		args = []string{"serve", "--config", n.config, "--ready-file", n.ready, "--min-free", minFree}

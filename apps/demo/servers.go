@@ -40,7 +40,6 @@ const (
 	abroad = "xy"
 )
 
-// nodesOf returns the nodes of a country.
 func (s *servers) nodesOf(country string) []*process {
 	return slices.DeleteFunc(slices.Clone(s.fleet.nodes), func(n *process) bool {
 		return filepath.Dir(filepath.Dir(n.config)) != s.sh.path(country)
@@ -138,7 +137,7 @@ func (s *servers) initCountry(ctx context.Context, code, listen string, free []s
 
 		n := s.newFollower(code+"-"+name, "--http", listen)
 		n.config = s.sh.path(code, name, nodeFile)
-		// In a cluster, use the node's Raft name, so that the name can be compared with the leader that Raft reports.
+		// If the country has several nodes, use the Raft name, so that it can be compared with the leader that Raft reports.
 		if len(free) > addressesOfNode {
 			n.name = name
 		}

@@ -174,8 +174,8 @@ func (g *Gate) WriteBackup(ctx context.Context, w io.Writer, withFiles bool) err
 	// journal offset in the last heartbeat.
 	journalSize, _ := g.journal.Size()
 
-	// In the header, 0 would mean that the store has no customer data. If the last write's time is not known, use
-	// rollback.UnknownLastWriteTime (1) instead.
+	// The backup's header records the time of the last write, and 0 there means that the store has no customer data. An unknown
+	// time is therefore written as rollback.UnknownLastWriteTime (1).
 	lastWrite := max(g.guard.LastWriteUnixMicro(), rollback.UnknownLastWriteTime)
 	header := backup.Header{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,

@@ -24,8 +24,8 @@ func (g *Gate) startBackground(ctx context.Context) {
 		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}
 
-	// Detect a store that has lost commits: record this gate's commits in the marker file, and check each second that the store
-	// still has them.
+	// Detect a store that has lost commits. The gate records its commits in a marker file beside the journal, and checks each
+	// second that the store still has them.
 	g.stopped.Go(func() { g.guard.KeepMarkerFileUpdated(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {

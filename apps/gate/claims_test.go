@@ -19,7 +19,7 @@ import (
 )
 
 // claimScene has a gate, an upstream with an existing folder, and Carol, who is not yet a customer. The upstream omits one of the
-// folder's files from listings, so a move leaves that file behind.
+// folder's files from listings, so that file is left behind when Carol moves to another vault.
 type claimScene struct {
 	*backupScene
 	server *contractServer

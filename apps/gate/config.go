@@ -65,9 +65,9 @@ type Config struct {
 	// writes its file list to TempDir too, unless the environment variable TMPDIR is set. Default: os.TempDir.
 	TempDir string
 
-	// AcceptLoss lets the gate start once despite missing data (see ErrDataMissing). It covers only data that was written before
-	// the time in this field. Setting AcceptLoss deletes nothing. The time must not be in the future, and has no effect once it
-	// is a day old.
+	// AcceptLoss lets the gate start once despite missing data (see ErrDataMissing). The operator accepts the loss of data that
+	// was written up to this time. Setting AcceptLoss deletes nothing. The time must not be in the future, and has no effect once
+	// it is a day old.
 	AcceptLoss time.Time
 
 	// LostParts lists the losses that AcceptLoss covers: PartStore, PartFiles or PartJournal. If it is nil, AcceptLoss applies
@@ -107,9 +107,9 @@ type Config struct {
 type Settings struct {
 	Limits
 
-	// Outage limits how long grants keep allowing reads while a country's registry is unreachable: it is the maximum age of the
-	// last proof. Revoking works until the proof is older than tokens.MaxProofAgeDuringOutage. The maximum of Outage is well
-	// below that, so a holder can always revoke a grant that still allows reads.
+	// Outage limits how long grants keep allowing reads while a country's registry is unreachable. It is measured as the age of
+	// the last proof. Revocations have a much longer limit, tokens.MaxProofAgeDuringOutage, so a holder can always revoke a grant
+	// that still allows reads.
 	Outage time.Duration `default:"1h" min:"5m" max:"12h" help:"how long grants keep allowing reads while a country is unreachable: 5m to 12h"`
 
 	// Invitations requires new customers to have an invitation.

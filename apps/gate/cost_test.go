@@ -12,8 +12,9 @@ import (
 	"github.com/dcann/dcann/apps/gate/gatetest"
 )
 
-// This test pins the cost of a 1 KB read under a grant whose receipt is already stored. If a count falls, lower its budget.
-// Allocations are counted for the whole process, so the test is not parallel. The race detector adds allocations of its own.
+// This test limits the row reads, updates, registry requests and allocations of a 1 KB read under a grant whose receipt is
+// already stored. If a count falls, lower its budget. Allocations are counted for the whole process, so the test is not parallel.
+// The race detector adds allocations of its own.
 func TestCostOfSmallRead(t *testing.T) {
 	gatetest.RunSerialInSynctest(t, func(t *testing.T) {
 		s, rows := countedScene(t)

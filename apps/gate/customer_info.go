@@ -53,9 +53,8 @@ type Customer struct {
 	Months []Usage `json:"months"`
 }
 
-// BillingStatusInMonth returns the customer's status for billing a month, such as 2026-07. The result is "left" if the customer
-// was away for the whole month, and "active" otherwise. However, if c.Status is neither of those two values, it is returned
-// unchanged.
+// BillingStatusInMonth returns the customer's status for billing a month, such as 2026-07. If the customer is blocked, removed or
+// being erased, the result is c.Status. Otherwise it is "left" if the customer was away for the whole month, and "active" if not.
 func (c Customer) BillingStatusInMonth(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status

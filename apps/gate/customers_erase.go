@@ -19,8 +19,8 @@ type EraseResult struct {
 	Searching       bool  // a background search for leftover data is pending: see MaintenanceBacklog.Erasures
 	DeletionBlocked error // why the customer's file contents are not deleted yet, or nil
 
-	// GrantsPending says why the customer's grants have not ended yet. It is nil if they have ended. While it is set, the
-	// customer stays blocked, with the status "erasing". The gate finishes the erase once the registry responds.
+	// GrantsPending says why the customer's grants have not ended yet, or is nil if they have. While it is set, the customer
+	// stays blocked, with the status "erasing". The gate finishes the erasure once the registry responds.
 	GrantsPending error
 }
 
@@ -75,7 +75,7 @@ func (cs *CustomerManager) IsVaultSmall(ctx context.Context) (bool, error) {
 // leaves that search to the background.
 func (cs *CustomerManager) runErase(ctx context.Context, passport registry.ID, search bool) (EraseResult, error) {
 	known, err := cs.eraser.Erase(ctx, passport)
-	// The erasure cannot finish without a proof of the passport's state. The blobs can be deleted without that proof.
+	// The erasure cannot finish without a proof of the passport's state. Deleting the blobs needs no proof, so do that now.
 	if errors.Is(err, grants.ErrUndecided) {
 		return EraseResult{Known: true, DeletionBlocked: cs.eraser.CheckDeletionAllowed(ctx), GrantsPending: err}, cs.maintenance.RunDueJobs(ctx)
 	}

@@ -45,7 +45,6 @@ func (s *scene) invite(profile gate.Profile) (string, gate.Invitation) {
 	return code, i
 }
 
-// customer returns the provider's view of Alice.
 func (s *scene) customer() gate.Customer {
 	return must(s.vault.Gate.CustomerManager().Get(s.Context(), s.alice.ID))
 }

@@ -116,8 +116,7 @@ func TestGateServesDigestAndModificationTime(t *testing.T) {
 	})
 }
 
-// Each case uploads the text in the field "was". Behind the gate's back, it then overwrites the blob with the text in the field
-// "is".
+// Each case uploads the text in the field "was", and then corrupts the stored blob by replacing it with the field "is".
 func TestDamagedFileIsReportedByName(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -272,7 +271,7 @@ func TestIntegrityCheckAddsChecksumsToLegacyRows(t *testing.T) {
 		}
 		s.noError(s.read(s.shopSession(g)))
 
-		// The next integrity check runs a week later, and uses the new digest.
+		// The next integrity check runs a week later. It detects a changed file by the digest that the first check added.
 		s.setBlob(s.blobOf("a.txt"), "hallo")
 		s.noError(s.vault.Gate.ResumeIntegrityCheck(ctx))
 		s.equal("damaged files", s.damagedFiles(), "cut:size")

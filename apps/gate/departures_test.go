@@ -70,7 +70,7 @@ func TestCustomerWhoHasLeftIsNotBilledAsActive(t *testing.T) {
 			february: func(s *journalScene) {
 				deleteFolder(s)
 
-				// Earlier releases kept no customer row.
+				// Delete the customer row, to simulate a store from an earlier release.
 				s.noError(s.rows.Update(s.Context(), func(tx storage.Tx) error { return tx.Delete("m/" + string(s.alice.ID)) }))
 			},
 			april: nil,

@@ -218,8 +218,8 @@ func TestMaintenanceFinishesInterruptedErase(t *testing.T) {
 	})
 }
 
-// An erase removes the holder's folders first, and then the trash. If it is interrupted between those two steps, the provider can
-// assign a removed folder's path to another customer.
+// An erasure removes Alice's folders first, and then her trash. If it is interrupted between those two steps, the provider can
+// assign a removed folder's path to Bob. Purging Alice's trash must then leave Bob's folder alone.
 func TestPurgeDoesNotDeleteReassignedFolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)

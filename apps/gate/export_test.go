@@ -100,8 +100,7 @@ func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i i
 }
 
 // CopyGrants fills the store with n grants for a benchmark. To create grant i, it finds the grant for the token tokenOf(i), and
-// copies all of that grant's rows under a new name. CopyGrants returns tokens for the first copies. The argument "sample" is the
-// number of tokens.
+// copies all of that grant's rows under a new name. It returns a token for each copy whose index is below "sample".
 func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int) string) (sealed []string, _ error) {
 	names := make([]string, n)
 	order := make([]int, n)

@@ -93,7 +93,7 @@ func TestMaintenanceRemovesOnlyUnusedEmptyFolders(t *testing.T) {
 		}))
 
 		must(holder.Disclose(ctx, "quiet", d.Text))
-		s.alice.ReplaceStrand("", d.Digest) // the folder is ready, but the gate has not noticed
+		s.alice.ReplaceStrand("", d.Digest) // the passport lists the folder, but the gate has not noticed
 
 		// After a day, only the folder "unused" is removed.
 		for _, step := range []struct{ hours, places int }{

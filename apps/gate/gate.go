@@ -106,8 +106,9 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		g.provider.SetIdentityFromLastRun(lastIdentity)
 	}
 
-	// Upgrade the format of a store whose token secret never expires. A failure, such as a full disk, must not keep the gate from
-	// serving. Continuing is safe, because the gate never accepts such a secret, and retries the upgrade in the background.
+	// Upgrade the store if it has the old format, in which the secret for access tokens never expires. A failure, such as a full
+	// disk, must not keep the gate from serving. Continuing is safe, because the gate never accepts such a secret, and retries
+	// the upgrade in the background.
 	if err := g.secrets.PersistSecretRevocation(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
@@ -133,8 +134,8 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 		return rows.Identity{}, err
 	}
 
-	// The marker file identifies the store that the gate used last. A different store is accepted only if it has all of the
-	// previous store's data.
+	// A marker file beside the journal identifies the store that the gate used last. A different store is accepted only if it has
+	// all of the previous store's data.
 	marker, err := rollback.ReadMarkerFileOfJournal(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+

@@ -118,7 +118,6 @@ func TestConcurrentFirstReadsAreCountedOnce(t *testing.T) {
 	})
 }
 
-// An append grant lets a company add new files within a quota, and nothing else.
 func TestAppendGrantAllowsOnlyNewFilesWithinQuota(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) {

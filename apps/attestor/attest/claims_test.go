@@ -10,8 +10,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// NormaliseClaims returns the claims that belong to a kind of attestation, in canonical form. It reports an invalid claim as an
-// error, and still returns the valid ones.
 func TestClaimsAreNormalised(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	tests := []struct {

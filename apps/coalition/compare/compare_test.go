@@ -240,7 +240,7 @@ func TestRankIntervalContainsTrueRank(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		// Of every 25 members, 8 are below range 2 and 10 are in it. The true ranks in that range are therefore 32% to 72%.
+		// Of every 25 members, 8 are below range 2 and 10 are in it. The true ranks therefore run from 8/25 (32%) to 18/25 (72%).
 		if r := table.DistributionForGroup(nil).PercentileRank(2); r == nil || r.Low > 32 || r.High < 72 {
 			misses++
 		}

@@ -9,8 +9,8 @@ const MinGroupSize = 200
 // and last range selected for that question. If a question is not in the map, all of its ranges are selected.
 type GroupFilter map[string][2]int
 
-// Distribution is a group's histogram over the ranges of RankedQuestionName. SizeError and CountError are two standard deviations of
-// the noise.
+// Distribution is a group's histogram over the ranges of the ranked question. SizeError and CountError are the margins of error
+// of Size and of each count. Each margin is two standard deviations of the noise.
 type Distribution struct {
 	Size      int64 `json:"size"`
 	SizeError int64 `json:"sizeError"`

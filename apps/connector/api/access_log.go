@@ -56,7 +56,7 @@ func (l *accessLog) record(c *call, reason grant.Reason) {
 		return
 	}
 
-	// Only rejected calls are rate-limited. This call failed instead, and may have sent or stored data, so always log it.
+	// A call that failed midway or with a server error may have sent or stored data, so it is always logged.
 	if c.begun || status >= http.StatusInternalServerError {
 		line = append(line, "outcome", "failed", "reason", string(reason))
 		if status >= http.StatusInternalServerError {

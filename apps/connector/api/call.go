@@ -46,7 +46,7 @@ func (c *call) progress() {
 	c.renewed = now
 	c.stalled.Reset(c.StallTimeout)
 	connection := http.NewResponseController(c.w)
-	// The deadlines expire after the stall timer, so that the handler can still send an error.
+	// The connection's deadlines expire later than the stall timer, so that the handler still has time to send an error.
 	_ = connection.SetReadDeadline(now.Add(2 * c.StallTimeout))
 	_ = connection.SetWriteDeadline(now.Add(2 * c.StallTimeout))
 }

@@ -85,7 +85,7 @@ func toRecords(action grant.Action, sh shape.Shape) need {
 // entitlement holds only those scopes. If no grant matches, entitlements returns an error.
 //
 // Active grants come first. Among grants in the same state, those that cover more months come first, and ties go to the newest.
-// Ended grants are omitted, but if all matching grants have ended, the result is the newest one.
+// Ended grants are omitted. If all matching grants have ended, only the newest is returned.
 func (c *call) entitlements(customer *customers.Customer, what string, met need) (found []entitlement, _ error) {
 	only := c.query.Get("permission")
 	for i, p := range slices.Backward(customer.Permissions) {

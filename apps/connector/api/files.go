@@ -42,7 +42,8 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 
 	only := c.query.Get("strand")
 	for _, a := range usable {
-		// Merge the classes of all scopes that list no shapes, because a strand's classes may span several scopes.
+		// A scope without shapes gives access to whole strands, but only if every class of the strand is covered. Several such
+		// scopes may cover a strand together, so merge their classes.
 		var whole grant.Permission
 		for _, scope := range a.scopes {
 			if len(scope.Shapes) == 0 {

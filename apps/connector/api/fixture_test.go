@@ -155,7 +155,7 @@ func (s *fixture) admit(h *holder, application string, scopes ...string) (permis
 	}))
 }
 
-// newBuyer creates a customer of the shop with the purchases a in 2020-01 and b in futureMonth.
+// newBuyer creates a customer of the shop who has two purchases: "a" in 2020-01, and "b" in futureMonth.
 func (s *fixture) newBuyer(v *gatetest.Vault) *holder {
 	h := s.newHolder(v, withShapes)
 	s.put(h, "purchase/2020-01.own.ndjson", purchase("a", "2020-01")+"not a record\n")
@@ -170,7 +170,6 @@ func purchase(id, month string) string {
 		`"priceCurrency":"EUR"}`+"\n", id, month)
 }
 
-// put stores a file in the holder's strand.
 func (s *fixture) put(h *holder, name, text string) {
 	s.Helper()
 	u := vault.Upload{Body: strings.NewReader(text), Size: int64(len(text)), Type: "text/html"}

@@ -12,7 +12,6 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// post sends a POST as the shop, with an Idempotency-Key.
 func (s *fixture) post(path, key, body string) answer {
 	s.Helper()
 	return s.send("shop", "POST "+path, body, "Idempotency-Key", key)

@@ -34,7 +34,7 @@ func (c *call) shape() (shape.Shape, error) {
 	return sh, nil
 }
 
-// hasMonths reports whether a scope can cover dated records. Only then does the scope's Since apply.
+// hasMonths reports whether a scope can cover dated records. The scope's Since field applies only to such records.
 func hasMonths(s grant.Ask) bool {
 	return len(s.Class) > 0 && len(s.Shapes) == 0 || slices.ContainsFunc(s.Shapes, func(name string) bool {
 		sh, _ := shape.Find(name)

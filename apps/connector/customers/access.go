@@ -61,9 +61,9 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	return a, nil
 }
 
-// The method recheck is like Store.connect, but for a scan of all customers. It adds no cache entries, so that a scan does not
-// evict the sessions of active customers. For an active permission, it skips the holder's registry lookup, because the event
-// stream already reports the holder's changes.
+// The method recheck queries the vault about p's grant, as Store.connect does, but is meant for scans of all customers. It adds
+// no cache entries, so that a scan does not evict the sessions of active customers. For an active permission, it skips the
+// holder's registry lookup, because the event stream already reports the holder's changes.
 func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	g := p.stored()
 	cached, _ := s.accesses.GetIfPresent(p.Grant)
@@ -88,8 +88,8 @@ func (s *Store) recheck(ctx context.Context, p *Permission) error {
 	return s.applyVaultResponse(ctx, p, a, refusal)
 }
 
-// applyVaultResponse updates a permission from the vault's response. It returns the store's error if the update fails, and
-// otherwise returns refusal unchanged.
+// applyVaultResponse updates a permission after a token request. The "refusal" argument is that request's error, or nil. The
+// method returns the store's error if the update fails, and otherwise returns that argument unchanged.
 func (s *Store) applyVaultResponse(ctx context.Context, p *Permission, a *company.Access, refusal error) error {
 	var note func(*account, *Permission)
 	switch why := grant.ReasonOf(refusal); {

@@ -124,8 +124,8 @@ type Permission struct {
 	Ended   time.Time `json:"ended,omitzero"`
 	Closed  time.Time `json:"closed,omitzero"` // when the registry proved an erasure or a final deactivation
 
-	// Inactive is when the registry proved that the passport was absent, or that it had a deactivation that could still be
-	// undone. A final deactivation sets Closed instead.
+	// Inactive is when the registry proved that the passport was absent or deactivated. It is used only for a deactivation that
+	// can still be undone: a final deactivation sets Closed instead.
 	Inactive time.Time `json:"inactive,omitzero"`
 
 	Warned bool `json:"warned,omitzero"` // EventExpiring was raised for the current grant

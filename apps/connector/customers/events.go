@@ -146,7 +146,7 @@ func (o WebhookOutbox) PendingEventsAfter(ctx context.Context, eventID string) (
 			return
 		}
 
-		// Pending events are mostly consecutive, so one scan is cheaper than a read for each.
+		// Read the events' types. Pending events are mostly consecutive, so one scan is cheaper than a read for each.
 		prefix := events + o.application + "/"
 		types := map[string]EventType{}
 		t.RecordError(t.Reader.Scan(prefix, prefix+eventID, func(key string, value []byte) bool {

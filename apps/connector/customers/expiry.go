@@ -35,7 +35,7 @@ func (s *Store) checkExpiry(ctx context.Context, held *Permission) error {
 	})
 }
 
-// applyStatus updates p from the result of an expiry check. status is zero if the check failed.
+// applyStatus updates p from the result of an expiry check. If the check failed, the status is the zero value.
 func (c *account) applyStatus(p *Permission, status company.Status) {
 	switch {
 	case status.State == company.Ended && status.Reason == grant.Revoked:

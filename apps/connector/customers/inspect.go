@@ -14,7 +14,7 @@ import (
 type ServersToContact struct {
 	Webhooks map[string]int // for each application that had a webhook, the number of pending events
 	Vaults   []registry.ID  // the providers whose grant feeds would be read
-	GiveUps  int            // number of given-up grants that would be ended at those vaults
+	GiveUps  int            // how many grants the connector would give up at those vaults
 }
 
 // ListServersToContact returns the servers that a connector would call if it were started on the given store.

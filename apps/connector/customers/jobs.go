@@ -28,15 +28,15 @@ const (
 	ResetVault   JobKind = "reset-vault"
 	InspectGrant JobKind = "inspect-grant" // fetches an unknown grant, which may be a successor or an answer to an offer
 	GiveUpGrant  JobKind = "give-up-grant" // ends a grant that no permission uses any more
-	// EndGrant runs after a grant's successor was revoked. It revokes the permission if the stored grant no longer works.
+	// EndGrant runs when a vault reports that a grant's successor was revoked. It revokes the permission if the original grant no
+	// longer works.
 	EndGrant JobKind = "end-grant"
 )
 
 // Job is a stored unit of work. It identifies a passport only by its hash, because a pending job can remain after RemoveCustomer.
 type Job struct {
 	Kind JobKind `json:"kind"`
-	// Lane is the name of the job's queue. The name is based on the provider or country that the job queries. See also
-	// IsScanOrRecheck.
+	// Lane is the name of the queue that holds the job. Each provider and each country that jobs query has its own lanes.
 	Lane     string      `json:"lane"`
 	Due      time.Time   `json:"due"`               // in whole seconds
 	FirstDue time.Time   `json:"firstDue,omitzero"` // the original Due, set after the first failure
@@ -46,16 +46,16 @@ type Job struct {
 	Scanned  int         `json:"scanned,omitzero"`  // rows scanned so far
 	Size     uint64      `json:"size,omitzero"`     // the smallest log size that includes the event that triggered the job
 
-	// Version increases when an identical job is scheduled. If that happens while the job runs, the job runs again.
+	// Version increases when a job with the same key is scheduled. If that happens while the job runs, the job runs again.
 	Version int64 `json:"version"`
 }
 
 // localLane is the lane for jobs that contact no server.
 const localLane = "local"
 
-// Bulk work on all customers runs in separate lanes, so that it never delays incoming changes. The name of such a lane is one of
-// these prefixes, followed by the provider or country. Scans and rechecks have different lanes. If they shared a lane, each page
-// of a scan would wait for all overdue rechecks.
+// Two kinds of bulk work run in separate lanes, so that they never delay incoming changes. A scan checks all customers or grants.
+// A recheck repeats the check of a suspended permission. The name of such a lane is one of these prefixes, followed by the
+// provider or country. If both kinds shared a lane, each page of a scan would wait for all overdue rechecks.
 const (
 	scanLanes    = "scan:"    // a scan, and the checks that it has scheduled
 	recheckLanes = "recheck:" // the repeated checks of suspended permissions
@@ -120,7 +120,7 @@ func (t *tx) finish(j Job) bool {
 	return true
 }
 
-// JobQueue is the job queue. It also implements the job steps that need the store.
+// JobQueue is the connector's persistent queue of background jobs. It also implements the job steps that need the store.
 type JobQueue struct{ store *Store }
 
 func (s *Store) JobQueue() JobQueue { return JobQueue{s} }

@@ -38,8 +38,8 @@ func (s *signal) raise() {
 	}
 }
 
-// WatchForWork calls checkForWork until ctx ends: immediately, then whenever an event, job or source may have been added, and at
-// least once a second.
+// WatchForWork calls checkForWork repeatedly until ctx ends. The first call is immediate. Further calls happen at least once a
+// second, and whenever an event, a job, a vault or an event stream may have been added to the store.
 func (s *Store) WatchForWork(ctx context.Context, checkForWork func()) {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -81,8 +81,8 @@ func (s *Store) RunAsLeader(ctx context.Context, leaseName string, work func(con
 	}
 }
 
-// The method hold runs the work function until a lease renewal fails. It then cancels the function's context, while at least a
-// third of leaseTime is left on the lease.
+// The method hold runs the work function, and keeps renewing the lease. If a renewal fails, it cancels the function's context. At
+// that point at least a third of leaseTime is left on the lease.
 func (d *db) hold(ctx context.Context, name, self string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(ctx)
 	var worker sync.WaitGroup

@@ -68,8 +68,8 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 		if !slices.Contains(held, ref) {
 			t.Put(ref.key(), passport)
 			t.addVault(ref.Provider)
-			// Check the grant again, because it may have been revoked since the caller verified it. No permission used the grant
-			// until now, so the connector would have ignored the receipt for such a revocation.
+			// Check the grant again, because it may have been revoked since the caller verified it. The connector ignores
+			// receipts for grants that no permission uses, so it would have missed such a revocation.
 			t.schedule(grantJob(CheckGrant, ref, t.now))
 		}
 	}
@@ -92,7 +92,7 @@ func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	}
 }
 
-// editGrant calls fn for each live permission that uses this grant.
+// editGrant calls fn for each active or suspended permission that uses this grant.
 func (t *tx) editGrant(ref GrantRef, fn func(*account, *Permission)) {
 	var passport registry.ID
 	if !t.Get(ref.key(), &passport) {
@@ -261,7 +261,7 @@ func (c *account) applyWorkingGrant(p *Permission, g *grant.Grant) {
 	case p.State != Revoked && p.precedes(g):
 		p.setGrant(g)
 		c.raise(EventReplaced, p)
-	case !p.inactiveSince().IsZero(): // the gate may lag behind the registry, which is authoritative
+	case !p.inactiveSince().IsZero(): // the vault accepts a passport that was proved inactive, so ask the registry again
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	case p.State == Suspended && p.Grant == g.Name:
 		p.State = Active

@@ -96,7 +96,8 @@ func (h *fixture) permissions(application string) []customers.Permission {
 	return rogue.Must(h.Customer(h.Context(), application, did(1))).Permissions
 }
 
-// A successor that covers fewer months still replaces the original grant, so its revocation reaches the shop.
+// A successor grant may cover fewer months than the original. It still replaces the original, so the shop is told when the
+// successor is revoked.
 func TestSuccessorGrantCanCoverFewerMonths(t *testing.T) {
 	h := newFixture(t)
 	g := h.newGrant()

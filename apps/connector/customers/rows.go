@@ -80,7 +80,7 @@ type tx struct {
 	now time.Time // in whole seconds
 
 	own  formatRow // loaded on first use
-	woke bool      // the transaction added an event, job or source, which must wake WatchForWork
+	woke bool      // the transaction added an event, job, vault or event stream, so WatchForWork must wake
 }
 
 func (d *db) begin(r storage.Reader, w storage.Tx) *tx {
@@ -113,7 +113,6 @@ func (d *db) update(ctx context.Context, fn func(*tx)) error {
 	return err
 }
 
-// jsonCodec is the storage.Codec of the rows.
 type jsonCodec struct{}
 
 func (jsonCodec) Encode(_ string, v any) ([]byte, error) { return json.Marshal(v) }

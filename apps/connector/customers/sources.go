@@ -26,8 +26,8 @@ type VaultState struct {
 	Cursor              string `json:"cursor,omitzero"`   // the position in the gate's grant feed
 	AccreditationDigest string `json:"standing,omitzero"` // see FeedCursorStore.SetAccreditationDigest
 
-	// Applying and Applied are set while the page after Cursor is only partly applied. Applying identifies that page, and Applied
-	// counts its finished steps.
+	// A large page is applied in several transactions. While a page is only partly applied, Applying identifies that page, and
+	// Applied counts its finished steps (see FeedPage.steps).
 	Applying string `json:"applying,omitzero"`
 	Applied  int    `json:"applied,omitzero"`
 }
@@ -101,7 +101,8 @@ var ErrPageAlreadyApplied = errors.New("another connector instance has already s
 // resumes the same page where it stopped. If the page has gained entries meanwhile, EventChanged may be raised again.
 func (s FeedCursorStore) ApplyFeedPage(ctx context.Context, provider registry.ID, feedPage FeedPage) error {
 	steps := feedPage.steps(provider)
-	// id identifies the page. It includes the counts, so that it changes if a receipt has become invalid since the last read.
+	// The ID identifies the page. It includes the numbers of receipts and steps, so that it changes if a receipt has become
+	// invalid since the page was last read.
 	id := fmt.Sprintf("%s %d %d", feedPage.Next, len(feedPage.Receipts), len(steps))
 
 	for done := 0; ; {
@@ -183,16 +184,16 @@ func (t *tx) receipt(ref GrantRef, r *grant.Receipt) {
 	}
 }
 
-// successorRevoked schedules an EndGrant job for each permission whose successor grant was revoked before the connector could
-// fetch the successor. After a move from a dead vault, o.Replaces may name a grant that is older than the permission's current
-// one.
+// successorRevoked handles a successor grant that was revoked before the connector could fetch it. It schedules an EndGrant job
+// for each permission whose grant that successor replaced. After a move from a dead vault, o.Replaces may name a grant that is
+// older than the permission's current grant.
 func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
 	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
 		return
 	}
 	for _, p := range t.load(o.Holder).live {
 		succeeds := p.Grant == o.Replaces || p.Content.Replaces == o.Replaces && o.Iat >= p.Content.Iat
-		// Ignore an entry that is older than the permission. Such an entry can be reread after the holder has logged in again.
+		// Ignore a revocation that is older than the permission. The feed can repeat it after the holder has logged in again.
 		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) {
 			t.schedule(grantJob(EndGrant, p.ref(), at))
 		}

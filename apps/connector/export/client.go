@@ -24,9 +24,9 @@ import (
 // stallLimit is the timeout for a stalled connector. It is longer than the connector's own timeout for a vault.
 const stallLimit = 3 * api.DefaultStallTimeout
 
-// get sends a GET request to the connector's API. If the status is 200, it passes the response to the callback. Otherwise it
-// returns the API's ProblemDetails. A non-nil error aborts the whole export. A response that has neither the expected media type
-// nor a ProblemDetails, such as a proxy's error page, is such an error.
+// get sends a GET request to the connector's API. If the request succeeds, get passes the response to the callback. If the API
+// refuses the request, get returns the API's ProblemDetails. Any other response, such as a proxy's error page, is an error. So is
+// a rejected secret. An error aborts the whole export.
 func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 	take func(*http.Response) error) (*api.ProblemDetails, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, r.API+path+"?"+query.Encode(), nil)

@@ -138,7 +138,6 @@ func (o *output) resume(c Config, path string) (err error) {
 
 func (o *output) had(id registry.ID) bool { return o.earlier[id] }
 
-// add appends a customer's records.
 func (o *output) add(id registry.ID, records io.WriterTo) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -96,8 +96,8 @@ func (p *Provider) signedByAPassport(ctx context.Context, text, id string) bool 
 	if err != nil || signIn.Nonce != id {
 		return false
 	}
-	// As for a normal sign-in, the lookup is linearizable, so that it sees a key that was just added. Setting Late makes it fall
-	// back to the previous keys, instead of failing, if the registry is slow to publish a change.
+	// The lookup is linearizable, as for a normal sign-in, so that it sees a key that was just added. If the registry is slow to
+	// publish a change, the Late callback makes the lookup return the previous keys instead of failing.
 	q := resolver.Query{RecordOnly: true, Linearizable: true, Late: func(registry.Country) {}}
 	holder := resolver.Party(p.config.Resolver.Find(ctx, string(signIn.Iss), q))
 	if holder.Record == nil {

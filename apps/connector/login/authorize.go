@@ -45,7 +45,6 @@ var (
 	printable     = regexp.MustCompile(`^[ -~]*$`)
 )
 
-// authorize begins a login.
 func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySet) error {
 	decoder := schema.NewDecoder()
 	decoder.IgnoreUnknownKeys(true)

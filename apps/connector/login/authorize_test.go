@@ -40,7 +40,7 @@ func TestAuthorizeRejectsBadRequests(t *testing.T) {
 		{parameter: "state", value: "the state" + strings.Repeat("x", 3000), wantError: "invalid_request", wantText: "too long"},
 		{parameter: "nonce", value: "\xff", wantError: "invalid_request", wantText: "ASCII"},
 		{parameter: "scope", value: "email", wantError: "invalid_scope", wantText: "must have openid"},
-		// The scope "kept" differs from "email" in retention, and the shop is not accredited for "viewing".
+		// The scopes "kept" and "email" have different retention periods. The shop is not accredited for the scope "viewing".
 		{parameter: "scope", value: "openid email kept", wantError: "invalid_scope", wantText: "email and kept differ"},
 		{parameter: "scope", value: "openid viewing", wantError: "unauthorized_client", wantText: "no accredited use"},
 	}

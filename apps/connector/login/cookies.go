@@ -68,8 +68,8 @@ func (c cookies) get(r *http.Request, name string) string {
 	return value
 }
 
-// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, addLogin deletes the oldest ones. It deletes them
-// in order of size, largest first, because the response header may not have room for every deletion.
+// addLogin sets a login's cookie. If the login cookies then exceed maxCookies, addLogin deletes the oldest ones. Among those, the
+// largest are deleted first, because the response header may not have room for every deletion.
 func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, encrypted string) {
 	all := r.Cookies()
 	slices.SortFunc(all, func(a, b *http.Cookie) int { return strings.Compare(b.Name, a.Name) })

@@ -72,7 +72,8 @@ var rsaKey = sync.OnceValue(func() []byte { return x509.MarshalPKCS1PrivateKey(r
 
 const keyPeriod = 30 * 24 * time.Hour
 
-// newFixture stores signing keys for this period and the next, so that the provider need not generate them.
+// newFixture returns a fixture with stored signing keys for this period and the next, so that the provider need not generate
+// them.
 func newFixture(t *testing.T) *fixture {
 	s := newFixtureWithoutKeys(t)
 	row := rogue.Must(json.Marshal(map[string][]byte{"rsa": rsaKey(), "seal": testkit.KeySeed("seal")}))
@@ -144,7 +145,6 @@ func (s *fixture) restart() {
 
 func (s *fixture) advanceClock(d time.Duration) { s.clockOffset.Add(int64(d)) }
 
-// reply is a response whose body has been read.
 type reply struct {
 	*http.Response
 	body string

@@ -93,7 +93,7 @@ func TestErrorPageDoesNotNameSuspendedCompany(t *testing.T) {
 	s.expectResponse(s.browser().send(expired, nil), 400, "<bdi>Shop</bdi>")
 
 	s.shop.PublishAccreditation(registry.OrgSuspended, 1)
-	s.ExpireCaches() // the cached record expires
+	s.ExpireCaches()
 	page := s.browser().send(expired, nil)
 	if page.StatusCode != 400 || strings.Contains(page.body, "<bdi>") || linkTarget.MatchString(page.body) {
 		t.Errorf("got %d, want 400 without the company's name and link:\n%s", page.StatusCode, page.body)

@@ -35,7 +35,6 @@ func idPrefix(t time.Time) string { return fmt.Sprintf("%09x", t.Unix()) }
 // outcomeLife is how long a login's row is needed after the login starts. It includes a margin for clock skew between connectors.
 const outcomeLife = loginLife + codeLife + tokenLife + 10*time.Minute
 
-// The type outcomes stores the outcome of each login.
 type outcomes struct {
 	rows storage.Rows
 	now  func() time.Time

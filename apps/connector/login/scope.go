@@ -19,7 +19,7 @@ type Scope struct {
 	// ignored; use Months instead.
 	grant.Permission
 
-	// Months is the number of months before the current one whose records the scope covers. 0 means all months.
+	// Months is how many months of records the scope covers before the current month. Zero means all months.
 	Months int
 	Life   registry.Days
 	Links  []grant.LinkAsk

@@ -231,8 +231,8 @@ func (s server) userinfo(ctx context.Context, token string) (map[string]any, err
 	return s.p.claims(ctx, &access)
 }
 
-// refusal replaces an outage error with a generic error, so that zitadel/oidc neither logs the original message nor sends it to
-// the client.
+// The method refusal returns the error to hand to zitadel/oidc. An OAuth error is returned unchanged. Any other error is an
+// outage, and is replaced with a generic error, so that the library neither logs the original message nor sends it to the client.
 func (s server) refusal(ctx context.Context, err error) error {
 	if _, ok := errors.AsType[*oidc.Error](err); ok || err == nil {
 		return err

@@ -197,8 +197,9 @@ func TestGrantsAreSuspendedAfterGateIsRestored(t *testing.T) {
 	})
 }
 
-// After a gate is restored, its grant feed rewinds. With the parameter rewind=short, it rewinds only as far as entries may have
-// been lost. The connector must send that parameter, or a new revocation would queue behind all the old receipts.
+// After a gate is restored, its grant feed repeats earlier entries. With the parameter rewind=short, it goes back only as far as
+// entries may have been lost. The connector must send that parameter, or a new revocation would queue behind all the old
+// receipts.
 func TestGrantFeedRequestIncludesRewindParameter(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newStoppedFixture(t)

@@ -141,8 +141,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 		if _, ok := followed[home]; ok {
 			return nil
 		}
-		// Another job may have started following the event stream first, from a cursor that is later than this proof. The stream
-		// would then miss the changes between the proof and that cursor, so the loop fetches the record again.
+		// Start following the event stream at the proof's log size. Another job may already have started following it from a
+		// later cursor, and the connector would miss the changes in between. The loop therefore fetches the record once more.
 		if err := c.Store.FeedCursorStore().FollowEventStream(ctx, home, wire.Cursor{Next: size}); err != nil {
 			return err
 		}

@@ -26,8 +26,8 @@ const (
 	// pause leaves the module free for sign-ins and reads.
 	busyPause = 10 * time.Second
 
-	// A failed job backs off for 1, 2, 4… seconds, up to an hour. With these attempt limits, a job is dropped after about a month
-	// of transient errors, or a day of rejections.
+	// These constants limit the attempts of a job that fails with outages or with rejections. The backoff doubles from one second
+	// up to an hour. A job is therefore dropped after about a month of outages, or a day of rejections.
 	maxOutages, maxRefusals = 750, 36
 )
 

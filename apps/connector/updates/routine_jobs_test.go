@@ -194,7 +194,8 @@ func TestRechecksOfPausedGrantsAreRateLimited(t *testing.T) {
 	})
 }
 
-// Hanging rechecks fill their whole lane. A job from the same vault's grant feed must still run.
+// The rechecks of paused grants hang, and occupy every worker of their lane. A job from the same vault's grant feed must still
+// run, because it is in another lane.
 func TestGrantFeedIsProcessedWhileRechecksHang(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)

@@ -81,7 +81,6 @@ func TestTwoConnectorsOnPostgresSendEachWebhookOnce(t *testing.T) {
 func TestDeviceIsSignedOutWhenItsKeyIsRemoved(t *testing.T) {
 	t.Parallel()
 
-	// Start a node, and a resolver that trusts it.
 	ctx, cancel := context.WithCancel(t.Context())
 	n := rogue.Must(node.Open(ctx, node.Config{Data: t.TempDir(), Dev: true, HTTP: "127.0.0.1:0", Admin: node.AdminSocketDisabled}, "test",
 		slog.New(slog.DiscardHandler)))

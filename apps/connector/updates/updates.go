@@ -37,7 +37,7 @@ type Config struct {
 	ID       registry.ID // the company's ID
 	Resolver *resolver.Resolver
 
-	// Admissions verifies the grants that accept offers, and must not accept stale proofs. Default: Company.
+	// Admissions verifies the grant of a holder who accepts an offer. It must reject stale proofs. Default: Company.
 	Admissions *company.Company
 
 	// Trust is the resolver's trust configuration, which lists the nodes whose events are followed. If

@@ -36,7 +36,7 @@ func newVaults(c Config, n *counts) *vaults {
 	return &vaults{config: c, sources: c.Store.FeedCursorStore(), counts: n, empty: limit.NewTokenBuckets[registry.ID](2, 10)}
 }
 
-// wake makes a provider's reader fetch once more. It reports whether there is such a reader.
+// wake signals a provider's reader to fetch the grant feed again. It reports whether the provider has a reader.
 func (v *vaults) wake(provider registry.ID) bool {
 	wanted, ok := v.readers.Load(provider)
 	if ok {

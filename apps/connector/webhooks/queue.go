@@ -118,8 +118,9 @@ func (q *queue) wake(l *customerBacklog) {
 	}
 }
 
-// noteOutcome tracks outages, and wakes all backlogs at the first success after an outage. It ignores outages shorter than
-// minOutage. Without that minimum, every success would cancel the backoff of customers whose webhooks keep failing.
+// noteOutcome records whether a delivery succeeded. The first success after an outage cancels the backoff of all backlogs. An
+// outage must have lasted at least minOutage. Otherwise every success would cancel the backoff of customers whose webhooks keep
+// failing.
 func (q *queue) noteOutcome(taken bool) {
 	if q.down.IsZero() {
 		q.down = time.Now()

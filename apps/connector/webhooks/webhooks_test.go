@@ -208,8 +208,8 @@ func (s *fixture) acceptSlowly() {
 	s.delay = time.Second
 }
 
-// 32 workers deliver 320 new webhooks in ten seconds. Retries may take three seconds longer, while their concurrency grows from 4
-// to 32.
+// Each delivery takes one second, so 32 workers deliver 320 new webhooks in ten seconds. Retries may take three seconds longer,
+// because their concurrency must first grow from 4 to 32.
 func TestRetriesAreAlmostAsFastAsFirstAttempts(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		const n = 320
