@@ -7,8 +7,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// A server writes only evidence of misbehaviour to disk. All other kinds of cache entry stay in memory, because they would reveal
-// which passports use the server.
+// Cache entries other than evidence stay in memory, because on disk they would reveal which passports use the server.
 func TestCacheWritesOnlyMisbehaviourEvidenceToDisk(t *testing.T) {
 	disk := resolver.Dir(t.TempDir())
 	for _, shelf := range []resolver.Shelf{resolver.Answers, resolver.Counts, resolver.Homes, resolver.Evidence} {
@@ -27,8 +26,7 @@ func TestCacheWritesOnlyMisbehaviourEvidenceToDisk(t *testing.T) {
 	}
 }
 
-// Every read needs the provider's record, so it must not be evicted. The test inserts three times as many passports as the cache
-// can hold.
+// Every read needs the provider's record. The cache must keep that record while three times its capacity in passports is added.
 func TestCacheDoesNotEvictFrequentlyUsedRecord(t *testing.T) {
 	c := newCache(nil)
 	put := func(i int) (k resolver.Key) {

@@ -51,8 +51,8 @@ func (s *Server) openWithProbes(ctx context.Context, open OpenAppFunc) (*AppHook
 // slowOpening is how long openWithProbes waits before it starts the temporary probe listener.
 const slowOpening = 250 * time.Millisecond
 
-// listenPrivately binds the admin socket and the monitoring address, and adds the jobs that serve them to the given AppHooks. It
-// returns the bound addresses in the format of the ready file.
+// listenPrivately binds the admin socket and the monitoring address, and appends a job to own.Jobs to serve each of them. It
+// returns the bound addresses, which the server writes to its ready file.
 func (s *Server) listenPrivately(own *AppHooks) (bound server.Addresses, err error) {
 	metrics := promhttp.HandlerFor(s.Metrics, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
 	serve := func(l net.Listener, next http.Handler) *http.Server {

@@ -44,7 +44,7 @@ func TestHealthProbesAreServedDuringSlowStartup(t *testing.T) {
 	})
 	check(err)
 
-	// The temporary listener for the probes must have released its address.
+	// The address can be bound again only if the temporary probe listener has closed.
 	again, err := net.Listen("tcp", s.MonitorAddress)
 	check(err)
 	check(again.Close())

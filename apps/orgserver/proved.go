@@ -38,7 +38,7 @@ func OpenAfterKeyIsVerified(open OpenAppFunc, requestsPerSecond float64) OpenApp
 type proved struct {
 	openRole OpenAppFunc
 	rate     float64
-	parts    atomic.Pointer[AppHooks] // nil until openRole has succeeded
+	parts    atomic.Pointer[AppHooks] // the application's handlers and hooks; nil until openRole has succeeded
 	waiting  atomic.Pointer[error]    // the reason why the application is not open yet
 }
 

@@ -22,7 +22,7 @@ import (
 
 // A vault's content is untrusted, so the shop limits how much it reads.
 const (
-	maxFiles = 100 // per strand, newest first
+	maxFiles = 100 // the maximum number of files to read from each strand, newest first
 	maxBytes = 64 << 10
 )
 

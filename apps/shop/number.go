@@ -17,8 +17,8 @@ const (
 
 const numberCookie = "corner-shop-number"
 
-// askNumber requests only the customer's mobile number, as an identity link. It uses a separate cookie, so that a connected
-// customer keeps the main session.
+// askNumber requests only the customer's mobile number, as an identity link (an attestor's signed statement about the holder). It
+// uses a separate cookie, so that a connected customer keeps the main session.
 func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	request, err := s.Company.Request(r.Context(), grant.Ask{
 		Links:      []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}},

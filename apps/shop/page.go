@@ -21,7 +21,7 @@ type Page struct {
 	Vault   string // the provider whose vault was read; empty if nothing was read
 	Country string // the vault's country code, in lower case
 
-	Err  error // why Step failed, or nil
+	Err  error // the error to show, or nil; Step says what the customer was doing
 	Step FailedStep
 	Row  string // the URL of the shop's entry in the customer's wallet
 	// Hint explains how to import purchases. It is shown if the vault has no purchases yet and the grant would cover imported
@@ -140,7 +140,7 @@ func viewOf(p Page) view {
 	if p.Status() == http.StatusServiceUnavailable {
 		v.Retry = "Try again"
 		if p.Step == Buying {
-			v.Retry = "Check your purchases" // the purchase may have been saved
+			v.Retry = "Check your purchases" // the purchase may have been saved despite the error, so do not suggest repeating it
 		}
 	}
 

@@ -19,8 +19,8 @@ var products = map[string]float64{"Coffee beans": 14.5, "Sourdough loaf": 4.8, "
 // maxPurchases limits the records that the shop reads for one page, since a vault may hold any number of them.
 const maxPurchases = 20_000
 
-// Purchase is a record whose shape (record type) is "purchase". Decode it with a case-sensitive library. Package encoding/json
-// would read a field named "PRICE" as "price", although that field was never validated.
+// Purchase is a record whose shape (record type) is "purchase". Decode it with a case-sensitive JSON library. Record validation
+// checks only the field "price", but package encoding/json would also take the price from a field named "PRICE".
 type Purchase struct {
 	ID       string  `json:"id"`
 	Date     string  `json:"orderDate"`

@@ -144,7 +144,7 @@ func TestShopReadsAndAppendsPurchases(t *testing.T) {
 		t.Error("the home page offers a second way to share")
 	}
 
-	// A grant for records covers only the last year.
+	// This grant covers only the last year, so the page omits the purchase from 2001.
 	c.connect("/ask-records", "€20.00, mostly on &lt;b&gt;Tea", "2 purchases since 20", "leaves out 1 not paid in euros.")
 	c.visit("POST", "/buy")
 	c.visit("GET", "/", "€31.00", "3 purchases since", ", including 1 from this shop.")

@@ -54,7 +54,7 @@ type Shop struct {
 	timeout time.Duration // the time limit for building one page
 
 	mu sync.Mutex
-	// visits is keyed by cookie. A real shop would store the signed grant in its own sessions.
+	// The "visits" map holds the sessions, keyed by cookie value. A real shop would store the signed grant in its own sessions.
 	visits map[string]visit
 }
 
@@ -262,8 +262,8 @@ func (s *Shop) buy(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// visitOf finds a visit by the request's cookie. If the visit's ID were in the URL instead, an attacker could attach a grant to
-// someone else's visit.
+// visitOf returns the session that the request's cookie names. If the session ID were in the URL instead, an attacker could
+// attach a grant to someone else's session.
 func (s *Shop) visitOf(r *http.Request) (id string, _ visit) { return s.visitBy(cookieName, r) }
 
 func (s *Shop) visitBy(name string, r *http.Request) (id string, _ visit) {

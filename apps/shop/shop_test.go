@@ -31,8 +31,8 @@ func TestShopRejectsWalletResponseFromAnotherBrowser(t *testing.T) {
 		"bob":   {request: &grant.Request{Ask: grant.Ask{State: "his"}}},
 	}
 
-	// The wallet's response is a denial that carries Alice's state parameter. Only a request with her cookie gets the reason
-	// Denied.
+	// Send the same denial, with Alice's state parameter, from different browsers. Only Alice's browser may see the reason
+	// Denied. The others must see WrongAnswer.
 	for cookie, want := range map[string]grant.Reason{
 		"":        company.WrongAnswer,
 		"unknown": company.WrongAnswer,

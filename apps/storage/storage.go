@@ -129,9 +129,9 @@ type Blobs interface {
 	ListFrom(ctx context.Context, position string, fn func(name, position string) error) error
 }
 
-// HeartbeatStore is implemented by blob stores on a remote server, which both a gate and a restored copy of that gate can reach.
-// So that each can detect the other, a running gate keeps rewriting its heartbeat, a short text that is not listed as a blob. The
-// "owner" argument must consist of letters and digits.
+// HeartbeatStore is implemented by blob stores on a remote server. A gate and a restored copy of that gate could both use such a
+// store at once. So that each can detect the other, a running gate keeps rewriting its heartbeat, a short text that is not listed
+// as a blob. The "owner" argument must consist of letters and digits.
 type HeartbeatStore interface {
 	// ReadHeartbeat returns the text last written, or ErrNotFound.
 	ReadHeartbeat(ctx context.Context, owner string) (string, error)

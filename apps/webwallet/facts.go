@@ -30,8 +30,8 @@ type term struct {
 	Special bool     `json:"special,omitzero"`
 }
 
-// addTables adds the recovery sheet's word list and the vocabulary, so that the page uses the same data as the
-// command line.
+// addTables adds two JSON files to the "texts" map: the recovery sheet's word list, and the vocabulary of data classes and
+// purposes. The page thus uses the same data as the command line.
 func addTables(texts map[string][]byte) error {
 	byIRI := func(terms []dpv.Term) map[string]term {
 		all := map[string]term{}

@@ -174,7 +174,7 @@ func TestImportScanFindsOnlyStaticImports(t *testing.T) {
 	}
 }
 
-// checkCaching checks that only code is immutable, and that its path changes with its content.
+// checkCaching checks that only modules and style sheets are cached as immutable, and that their paths change with their content.
 func checkCaching(t *testing.T, h *Server) {
 	for path := range h.files {
 		cache := get(h, LocalHostname+path).Header().Get("Cache-Control")

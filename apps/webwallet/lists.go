@@ -19,7 +19,7 @@ import (
 // get the previous list.
 const (
 	listKept     = 5 * time.Second  // the minimum time that a list is cached, regardless of the request rate
-	keptPerScan  = 10               // a complete list is cached for this multiple of its scan's duration
+	keptPerScan  = 10               // a complete list is cached for this many times as long as its scan took
 	listWait     = 4 * time.Second  // how long requests wait for a scan, measured from the first request
 	scanTimeout  = 10 * time.Minute // enough to scan millions of organisations at a node's default rate limit
 	listOutdated = 2 * time.Hour    // a list older than this is not served

@@ -45,8 +45,8 @@ type Store struct {
 	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that WipeDeletedValues can wait for them
 
 	mu sync.Mutex
-	// The field "open" is the group whose transaction is open. When mu is released, the field is nil unless another Update is
-	// waiting to join the group.
+	// The "open" field is the group whose transaction is in progress. While mu is unlocked, the field is non-nil only if another
+	// Update is waiting to join the group.
 	open    *group
 	closing bool
 

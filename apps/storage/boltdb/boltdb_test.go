@@ -27,7 +27,6 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
-// TestStoreSatisfiesRowsContract runs the checks that every implementation of storage.Rows must pass.
 func TestStoreSatisfiesRowsContract(t *testing.T) {
 	storagetest.RunRowsConformanceTests(t, func(t *testing.T) (a, b storage.Rows) {
 		s := open(t, t.TempDir())

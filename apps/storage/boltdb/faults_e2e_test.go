@@ -18,8 +18,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// On a full disk, writes fail with ErrFull and leave nothing behind. The filler of 17 MiB is larger than the test's
-// disk.
+// The filler file of 17 MiB is larger than the test's disk, so writing it uses up all free space.
 func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 	dir := storagetest.MountSmallDisk(t)
 	s := open(t, dir)
@@ -29,8 +28,8 @@ func TestWritesOnFullDiskFailWithErrFull(t *testing.T) {
 		t.Fatal("the disk is not full")
 	}
 
-	// The second Update fails with "revoked already", which is true only if the first Update's write is committed. The commit
-	// fails, so both Updates must report ErrFull.
+	// The two Updates share a commit, which fails. The second Update's own error, "revoked already", would hold only if the first
+	// Update's write had been committed. Both Updates must therefore report ErrFull.
 	for _, err := range updateInOneGroup(t, s, 1,
 		func(tx storage.Tx) error { return tx.Put("revoked", make([]byte, 1<<20)) },
 		func(storage.Tx) error { return errors.New("revoked already") },

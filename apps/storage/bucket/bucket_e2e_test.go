@@ -15,7 +15,6 @@ import (
 	"github.com/dcann/dcann/apps/storage/storagetest"
 )
 
-// TestStoreWorksWithRealS3Server tests the store against a real S3 server.
 func TestStoreWorksWithRealS3Server(t *testing.T) {
 	o := Options{Endpoint: storagetest.StartS3(t)}
 	s, err := Open(t.Context(), "s3://vault/some/prefix/", o)

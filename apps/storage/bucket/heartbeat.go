@@ -46,8 +46,8 @@ func (s *Store) DeleteOldHeartbeats(ctx context.Context, owner string) (removedV
 			return removedVersions, wrapError("list the versions of", name, version.Err)
 		}
 
-		// While versioning is off or suspended, the current heartbeat always has the version ID "null", so that version must not
-		// be deleted.
+		// Skip the version ID "null". While versioning is off or suspended, every write reuses that ID, so deleting it could
+		// remove the current heartbeat.
 		hasOwnID := version.VersionID != "" && version.VersionID != "null"
 		if version.Key != key || version.IsLatest || !hasOwnID {
 			continue

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 )
 
-// The object type is an io.ReadSeekCloser of a blob in an S3 bucket. Seek sends no request. Only a Read at a new position sends
-// one.
+// The object type is an io.ReadSeekCloser for a blob in an S3 bucket. Seek sends no request. Read sends a request only if the
+// position has changed.
 //
 // For every response, http.ServeContent seeks to the end and back, to learn the size. The S3 client's own reader would spend two
 // requests and a goroutine on those seeks.

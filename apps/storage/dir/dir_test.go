@@ -20,7 +20,6 @@ func open(t testing.TB, dir string) *Store {
 	return s
 }
 
-// TestStoreSatisfiesBlobsContract runs the checks that every implementation of storage.Blobs must pass.
 func TestStoreSatisfiesBlobsContract(t *testing.T) {
 	storagetest.RunBlobsConformanceTests(t, open(t, t.TempDir()), 256<<10)
 }

@@ -61,7 +61,7 @@ func newPool(ctx context.Context, url string, config *pgxpool.Config) (p *pool, 
 	return p, err
 }
 
-// validate checks a new connection. After an error, pgx tries the next host in the URL.
+// The validate method rejects a new connection to a standby or a read-only server. pgx then tries the next host in the URL.
 func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 	row, err := lastRow(ctx, conn, `select `+serverIdentity+`, pg_backend_pid()`)
 	if err != nil {
@@ -80,7 +80,7 @@ func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 	return nil
 }
 
-// lastRow runs statements in one round trip. The last one must select one row.
+// lastRow runs SQL statements in one round trip, and returns the row that the last statement selects. That row must exist.
 func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, error) {
 	results, err := conn.Exec(ctx, sql).ReadAll()
 	if err != nil {

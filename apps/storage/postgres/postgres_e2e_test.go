@@ -19,11 +19,10 @@ func open(t *testing.T, url string) *Store {
 	return s
 }
 
-// TestStoreWorksWithRealPostgres tests the store against a real PostgreSQL server.
 func TestStoreWorksWithRealPostgres(t *testing.T) {
 	database := storagetest.StartPostgres(t)
 	t.Run("contract", func(t *testing.T) {
-		// Defaults that an operator may have chosen, and that the store must not depend on.
+		// The store must work even if an operator has chosen these unusual defaults.
 		url := database(t) + "&default_transaction_isolation=serializable&synchronous_commit=off"
 		storagetest.RunRowsConformanceTests(t, func(t *testing.T) (a, b storage.Rows) {
 			must(t, storagetest.ExecSQL(t.Context(), url, "drop table if exists dcann_gate_rows, dcann_gate_format"))

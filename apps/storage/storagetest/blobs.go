@@ -16,7 +16,8 @@ import (
 // NewBlobName returns a random, valid blob name.
 func NewBlobName() string { return strings.ToLower(rand.Text())[:26] }
 
-// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. chunkBytes is the store's chunk size.
+// RunBlobsConformanceTests runs the conformance tests for storage.Blobs. chunkBytes is the size of the pieces in which the store
+// writes a blob. The tests use blobs that are both smaller and larger than that.
 func RunBlobsConformanceTests(t *testing.T, blobs storage.Blobs, chunkBytes int) {
 	content := make([]byte, 2*chunkBytes+3)
 	rand.Read(content)

@@ -62,7 +62,7 @@ func TestLinkFlagParsesOptionalClaims(t *testing.T) {
 func TestRequestValidatesCurrencyAndParsesDiscount(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[string]string{"EUR": "!WARNING", "CHF": "!WARNING", "EUO": "did you mean EUR?"} {
-		// The empty key file makes the command fail, but only after it has printed the currency warning.
+		// The command prints any currency warning first. It then fails on the empty key file, so the test needs no registry.
 		runAt(t, "", "request", "--key", privateFile(t, ""), "--redirect-uri", "https://shop.example/", "--link", "mobile",
 			"--purpose", "Marketing", "--life", "P1D", "--pay", "5/"+code+"/once", unregisteredID).expect(program.ExitUsage, "empty", want)
 	}

@@ -50,7 +50,7 @@ func TestConnectorCanBeMigratedToPostgres(t *testing.T) {
 	backup("own")
 	stop()
 
-	// A restore needs a data directory without a local store, and an unused database.
+	// A restore into PostgreSQL fails if the data directory contains connector.db, or if the database has already been used.
 	restore := "connector restore" + config + f.file("own.backup") + " --store " + database + " --data "
 	expectOutput(t, nil, restore+f.file("own"), program.ExitUsage, "connector.db exists")
 	expectOutput(t, nil, restore+f.file("a"), program.ExitOK, "restored the backup")

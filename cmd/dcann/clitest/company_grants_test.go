@@ -75,7 +75,7 @@ func TestCompanyCanUseGrantUntilGivingItUp(t *testing.T) {
 			t.Errorf("with the token: %s, %s: expected shoes", read.Status, content)
 		}
 
-		// After a move, the shop follows the grant to its successor at the new vault.
+		// After a move, the shop switches to the grant's successor, which is the grant that replaces it at the new vault.
 		alice.mustRun("strand", "move", "purchases", "--to", second.id, "--yes")
 		shop.expectStdout("shoes", d.fetchArgs("get", file, "2026.json")...)
 		first.intercept(badGateway) // the old vault is not needed: the grant file now holds the successor

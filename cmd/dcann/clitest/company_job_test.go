@@ -36,8 +36,8 @@ func TestResolveWorksWithUnwritableHomeDirectory(t *testing.T) {
 		lookUp := "resolve --trust " + trust + " --registry " + p.registryProxy.URL + " " + id
 		expectOutput(t, []string{"HOME=" + trust}, lookUp, program.ExitOK, "proved") // HOME is a file, so even root cannot write in it
 
-		// If a cache exists but is unusable, the lookup fails instead of bypassing it, because the cache protects against
-		// rollbacks.
+		// Replace the cache directory with a file. The lookup must fail instead of bypassing the cache, because the cache
+		// protects against rollbacks.
 		home := t.TempDir()
 		expectOutput(t, []string{"XDG_DATA_HOME=" + home}, lookUp, program.ExitOK, "proved")
 		rogue.Must(0, os.RemoveAll(home+"/dcann/wallet/resolver"))

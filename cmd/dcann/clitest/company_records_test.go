@@ -7,8 +7,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// A company appends and reads records of the shape (record format) "purchase", within the months that its grant covers. fetchArgs
-// builds the shop's command line for a subcommand of "dcann fetch".
+// The "records" in this test are JSON lines in a vault's files, not registry records. Their shape (type) is "purchase".
 func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

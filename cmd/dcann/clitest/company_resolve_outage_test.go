@@ -79,8 +79,8 @@ func (l outageList) want(t *testing.T, list string, code, rows int, limit time.D
 	}
 }
 
-// The node never responds to one request: the first in one run, and the third in the other. The first request is the one that
-// waits for the next checkpoint.
+// In each case, the node never responds to one request. That is either request 1, which waits for the next checkpoint, or request
+// 3.
 func TestBulkResolveSurvivesLostRequest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		for _, lost := range []int64{1, 3} {
@@ -112,7 +112,8 @@ func TestBulkResolveWaitsOnlyOnceForUnreachableCountry(t *testing.T) {
 		l.want(t, l.mixed, program.ExitUnavailable, 60, 50*time.Second, "--keep-going", "--timeout", "5s", "--retry", "20s")
 		l.want(t, l.abroad, 0, 60, 50*time.Second, "--keep-going")
 
-		// Without --keep-going, the command waits 10 s for xa's next checkpoint, and then for one timeout.
+		// Without --keep-going, the command gives up after 40 s: 10 s for xa's next checkpoint, and 30 s for one request's
+		// timeout.
 		l.want(t, l.mixed, program.ExitUnavailable, 1, 41*time.Second)
 	})
 }

@@ -45,8 +45,7 @@ func TestResolveAcceptsDIDWithKeyFragment(t *testing.T) {
 	})
 }
 
-// TestBulkResolveContinuesAfterInvalidLines checks that every line of a long list gets its own numbered result, even if other
-// lines are invalid.
+// Every line of a long list must get its own numbered result, even if other lines are invalid.
 func TestBulkResolveContinuesAfterInvalidLines(t *testing.T) {
 	t.Parallel()
 	const lines = wire.MaxResolve + 2500
@@ -92,7 +91,6 @@ func TestBulkResolveContinuesAfterInvalidLines(t *testing.T) {
 	}
 }
 
-// TestBulkResolveSummarisesFailures checks that the final error counts the unresolved lines by reason.
 func TestBulkResolveSummarisesFailures(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

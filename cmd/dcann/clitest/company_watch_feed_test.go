@@ -128,8 +128,8 @@ func (s *watchScene) startTable() {
 	s.expectUsable("the first results", len(s.customers), "grant-1")
 }
 
-// The method "usable" replays everything that "dcann watch" has printed so far, like the example consumer in the manual. It
-// returns the records that are currently fresh enough to use.
+// The method "usable" builds a table of records from the output of "dcann watch", like the example consumer in the manual. It
+// returns the records that are marked as fresh, or none if the last heartbeat has expired.
 func (s *watchScene) usable() map[registry.ID]string {
 	type line struct {
 		Event  string         `json:"event"`

@@ -51,8 +51,8 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 		watch("-", alice, bob).expect(program.ExitOK, "key one is gone", "first answers: 1 active", "--state")
 		watch("-", alice, bob).expect(program.ExitOK, "!"+alice)
 
-		// A run with the original list reports the change again. That list may belong to another job, which has not seen the
-		// change.
+		// Each version of the list has its own state. A run with only Alice therefore reports the removal again: that list may
+		// belong to another job, which has not seen the removal.
 		watch("-", alice).expect(program.ExitOK, "key one is gone")
 
 		// Switch back to an earlier version of the list, whose state file has never recorded the key "two". The key's removal
@@ -62,7 +62,8 @@ func TestWatchLosesNoChangeWhenStdinListIsEdited(t *testing.T) {
 		update("--remove", "two")
 		watch("-", alice).expect(program.ExitOK, "key two is gone")
 
-		// The state files of old list versions are deleted, without losing any change.
+		// Make all state files two months old. The next run must delete the files of the other list versions, without losing a
+		// change.
 		pattern := p.file("company/watch/unnamed/*")
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {

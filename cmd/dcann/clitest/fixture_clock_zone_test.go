@@ -81,8 +81,9 @@ var federatedActions = map[string]func(*twoCountries) action{
 		p.env = []string{"DCANN_ZONE=" + f.zone, "DCANN_ZONE_ROOT=" + f.zone + "/1.root.json"}
 		g := f.approve(p)
 
-		// Drop the cached root zone, so that the wallet must fetch it with the wrong clock. That is the harder case.
-		f.check(os.RemoveAll(p.file("wallet/zones"))) // with a slow clock, a newly fetched zone is rejected
+		// Drop the cached root zone, so that the wallet must fetch it while the clock is wrong. That is the harder case, because
+		// a wallet with a slow clock rejects a newly fetched zone.
+		f.check(os.RemoveAll(p.file("wallet/zones")))
 		return p.action("grant", "revoke", "Corner Shop").thenPrints("Status: revoked", "grant", "show", string(g.name))
 	},
 }

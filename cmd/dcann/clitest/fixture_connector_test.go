@@ -44,7 +44,6 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	shop := w.NewCompany(nil)
 	alice := w.NewPassport()
 
-	// Store the record in Alice's vault.
 	path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
 	purchase, _ := shape.Find("purchase")
 	name := "purchase/" + rogue.Must(purchase.Month([]byte(record))) + ".own.ndjson"
@@ -52,7 +51,6 @@ func newExportFixture(t *testing.T, record string) *exportFixture {
 	// rogue.Must panics on an error. Put returns only an error, so 0 is passed as a dummy result.
 	rogue.Must(0, alice.SessionAt(v).Put(ctx, path, name, vault.Upload{Body: strings.NewReader(record), Size: int64(len(record))}))
 
-	// Open the shop's connector.
 	rows := rogue.Must(boltdb.Open(filepath.Join(dir, "rows")))
 	t.Cleanup(func() { rows.Close() })
 	scope := login.Scope{Life: 90, Permission: grant.Permission{Shapes: []string{"purchase"}, Purpose: gatetest.Purpose}}

@@ -143,8 +143,8 @@ func (e *emigrant) expectFound(country string) {
 
 const replacePhone = "rotate --keep-keys --key ./safe --rotation ./safe,./next"
 
-// eraseRestoredRecord erases the passport in a country whose restore has lost the passport's move abroad. It first updates and
-// deactivates the passport, so that the new history is longer than the lost one.
+// eraseRestoredRecord erases the passport in a restored country. The restore has lost the passport's move abroad, so the passport
+// is active there again. The method first updates and deactivates it, so that the new history is longer than the lost one.
 func (e *emigrant) eraseRestoredRecord(country string) {
 	e.do(country, "update --wallet ./other --key ./safe --grant-key ./online")
 	e.do(country, "deactivate --wallet ./other --key ./safe --yes")

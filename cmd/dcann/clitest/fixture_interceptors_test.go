@@ -50,7 +50,7 @@ func dropEachResponseOnce() interceptor {
 		reads := r.Method == http.MethodGet || strings.HasSuffix(r.URL.Path, vault.PathToken) ||
 			strings.HasSuffix(r.URL.Path, wire.SuffixPrivate)
 
-		// A step identifies a write. A request with a disclosure (a large body) is a separate step, even on the same path.
+		// Attempts are matched by method and path. A write that carries a disclosure, and so has a large body, counts separately.
 		step := r.Method + r.URL.Path
 		if r.ContentLength > 100 {
 			step += " with a disclosure"

@@ -52,7 +52,7 @@ type journey struct {
 type unsavedChange struct {
 	stay      int // the index in journey.route of the country in which the change was made
 	isArrival bool
-	isClosing bool // the backup was taken mid-move, before the old country closed the passport
+	isClosing bool // true if the backup was taken mid-move, before the old country closed the passport
 }
 
 func newJourney(t *testing.T) *journey {
@@ -100,7 +100,8 @@ func (j *journey) chooseRestore(random *rand.Rand) (country string, ok bool) {
 	return candidates[random.IntN(len(candidates))], true
 }
 
-// noteChange records a change in the passport's current country, unless that country already has an unsaved change.
+// noteChange records in j.unsaved that the passport has changed in its current country. Only the first change since a backup is
+// recorded. isArrival is true if the change is the passport's move into that country.
 func (j *journey) noteChange(isArrival bool) {
 	if _, noted := j.unsaved[j.home()]; !noted {
 		j.unsaved[j.home()] = unsavedChange{stay: len(j.route) - 1, isArrival: isArrival}

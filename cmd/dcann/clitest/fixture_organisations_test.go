@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// The applicants type is a registry with companies that apply for accreditation. The companies share one domain, whose domain
-// file lists them all.
+// The applicants type is a registry with companies that apply for accreditation. The companies share one domain. The file that
+// proves ownership of that domain lists them all.
 type applicants struct {
 	*person
 	key, domain string

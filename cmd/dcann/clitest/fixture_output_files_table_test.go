@@ -45,13 +45,13 @@ const (
 	benchFill  = "bench fill --provider $vault --conns 1 --batch 50 --ids $out -n "
 )
 
-// followsGrant returns the writer for a company's command that adds a grant's successor to the grant file.
+// followsGrant returns a writer for a company's command that finds its grant replaced, and saves the new grant in the grant file.
 func followsGrant(line string) writer {
 	return writer{line: line + " --trust $trust --key $shopKey", initialContent: "replacedGrant", server: "gate", replaces: true, exact: true,
 		optional: true}
 }
 
-// keepsLines reports whether only whole lines were appended.
+// keepsLines reports whether the new content is the old content plus zero or more complete lines.
 func keepsLines(_ *writerFixture, was, now string) bool {
 	return strings.HasPrefix(now, was) && strings.HasSuffix(now, "\n")
 }

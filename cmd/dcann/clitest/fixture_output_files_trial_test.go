@@ -21,7 +21,7 @@ import (
 var (
 	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
 	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
-	// sideFile matches the files that hold the state from which the next run resumes.
+	// sideFile matches lock files, and the files in which an interrupted command keeps its progress.
 	sideFile = regexp.MustCompile(`\.(lock|partial|pending|resume|progress|unanswered)$`)
 )
 
@@ -66,8 +66,8 @@ func (f *writerFixture) newTrial(row writer) *writerTrial {
 	time.Sleep(time.Second) // wait, so that any timestamp in the output differs
 
 	f.proxies[row.server].ClearRule()
-	// durable.WriteFile names its temporary file ".new", which is safe only under a lock. Create a file with that name, to check
-	// that the command does not use it.
+	// The temporary file of durable.WriteFile is always named ".new", so two commands in one directory could collide on it.
+	// Create that file, to check that the command does not use the name.
 	shared := filepath.Join(f.vars["dir"], ".new")
 	f.check(os.WriteFile(shared, nil, 0o600))
 	code, output := f.try(row.line)
@@ -115,8 +115,8 @@ func (tr *writerTrial) prepare() {
 	tr.start = tr.readTree()
 }
 
-// replaceLeaver resets $leaver, the wallet of the holder whose passport "dcann passport close" closes. If the command has deleted
-// that holder's files, the next run gets a new holder.
+// replaceLeaver prepares $leaver for another run of "dcann passport close". $leaver is the wallet of the holder who closes the
+// passport. If the last run deleted that holder's files, the next run gets a new holder.
 func (tr *writerTrial) replaceLeaver() {
 	if !strings.Contains(tr.row.line, "$leaver") {
 		return
@@ -184,7 +184,7 @@ func (tr *writerTrial) problemWith(path string, old, now tree, succeeded bool) s
 	case existed && tr.row.preserves != nil && !tr.row.preserves(tr.writerFixture, was, content):
 		return "has lost what it had"
 	case !expected, tr.row.preserves != nil && !succeeded, unfinished && !existed && !succeeded:
-		return "" // in these cases the file need not be complete
+		return "" // an extra file, or one that a failed run may leave unfinished
 	case !tr.isComplete(path, content):
 		return fmt.Sprintf("is not whole: %.80q", content)
 	}

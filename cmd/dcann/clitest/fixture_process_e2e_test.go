@@ -66,8 +66,7 @@ func (p *nodeProcess) start(launcher []string, stderr io.Writer, data string, fl
 	}
 }
 
-// stop sends a signal and waits until the process ends. It returns the exit code, or -1 if the process was
-// killed.
+// The stop method sends a signal and waits for the process to end. It returns the exit code, or -1 if the process was killed.
 func (p *nodeProcess) stop(signal os.Signal) int {
 	defer p.client.Close()
 	return p.SignalAndWait(signal)

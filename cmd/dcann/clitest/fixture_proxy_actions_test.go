@@ -310,7 +310,7 @@ func (c *club) acceptArgs() []string {
 }
 
 var coalitionActions = actionTable{
-	"bench members": func(f *proxyFixture) action { // each run creates new people, so a failed run may add a member too
+	"bench members": func(f *proxyFixture) action { // a failed run and its retry may each add a new member
 		club := f.coalition()
 		before := f.countMembers()
 		a := f.orgAdmin.action("bench", "members", club.id, "--provider", f.second.id, "-n", "1").
@@ -401,7 +401,7 @@ var providerActions = actionTable{
 		f.runAsProvider("block", c.id)
 		return f.providerAction("unblock", c.id).verifiedBy(func() bool { return c.account().Status == "active" })
 	},
-	"gate invite": func(f *proxyFixture) action { // if a response is lost, an invitation remains although nobody has its code
+	"gate invite": func(f *proxyFixture) action { // after a lost response, the gate keeps an extra invitation that nobody can use
 		return f.providerAction("invite").verifiedByOutput(func(code, stderr string) bool {
 			_, id, _ := strings.Cut(stderr, "its id is ")
 			return code != "" && id != "" && strings.Contains(f.runAsProvider("invitation", "list"), id)

@@ -141,7 +141,8 @@ func (g *proxiedGate) adminArgs(args ...string) []string {
 	return slices.Concat([]string{"gate"}, args, []string{"--admin", g.admin})
 }
 
-// club is a coalition that has published a comparison table, plus a wallet host that lists its offer.
+// The club type describes a coalition that has published a comparison table, and the wallet host that lists the coalition's
+// offer.
 type club struct{ id, offer, offers, host string }
 
 // The coalition method starts the coalition and the wallet host on first use.
@@ -275,7 +276,7 @@ func (f *proxyFixture) newCustomer() *customer {
 }
 
 // anyCustomer returns a shared customer, for actions that change neither the passport nor 2026.json. The customer is replaced
-// every 12 calls, to keep the customer's lists short.
+// every 12 calls, so that grants and files do not pile up.
 func (f *proxyFixture) anyCustomer() *customer {
 	if f.uses%12 == 0 {
 		f.sharedCustomer = f.newCustomer()

@@ -25,7 +25,7 @@ type action struct {
 	// must succeed.
 	alreadyDoneText string
 	needsNoGate     bool      // the command must succeed despite any fault
-	retriesLong     bool      // the command retries for minutes, so a fault must not repeat
+	retriesLong     bool      // the command retries for minutes, so even a lasting fault is injected only once
 	browser         io.Writer // receives a live copy of standard output; may be nil
 }
 
@@ -61,7 +61,8 @@ func (tr *actionTrial) done(got outcome) bool {
 	return tr.tookEffect(got.stdout, got.stderr)
 }
 
-// validate fails the test unless the attempt really succeeded, or exited with ExitUnavailable because of an injected fault.
+// The validate method accepts two outcomes: the action has taken effect, or an injected fault made the command exit with
+// ExitUnavailable. Any other outcome fails the test.
 func (tr *actionTrial) validate(got outcome) {
 	already := tr.failed != nil && tr.alreadyDoneText != "" && strings.Contains(got.stderr, tr.alreadyDoneText)
 	tries := append(tr.failed, got.String())

@@ -43,8 +43,8 @@ func (d *deployment) withSnapshots(v *testVault) (snapshot, restore func()) {
 // expectExport exports the vault to copy.zip, and checks the exit code. In copy.zip, purchases/2026.json must have the content
 // "want".
 //
-// For each string in "beside", the command must also write an extra archive. In that archive, purchases/2026.json must contain
-// the string. The extra archives are removed after the check.
+// The command must also write one extra archive for each "beside" argument. The argument is the content of purchases/2026.json in
+// that archive. The extra archives are removed after the check.
 func (d *twoDevices) expectExport(code int, want string, beside ...string) {
 	d.t.Helper()
 	const entry = "purchases/2026.json"
@@ -84,7 +84,7 @@ func checkUndeleteAfterRollback(t *testing.T, n int32) (reached bool) {
 			dropEachResponseOnce()(w, r, backend)
 			return
 		case r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, vault.PathGrants):
-			// The passport already points to the new vault. Write to the old one.
+			// The move is now depositing the grant, so the passport already points to the new vault. Add a file at the old vault.
 			place, err := late.Place(t.Context(), "purchases", "") // unfreezes the folder, as an older wallet does
 			upload := vault.Upload{Body: strings.NewReader("late"), Size: 4}
 			d.check(errors.Join(err, late.Put(t.Context(), place.Path, "late", upload)))

@@ -60,8 +60,8 @@ func leakDeviceKeys(t *testing.T) leak {
 	granted := d.approve(phone)
 	d.expectShopReads(granted, "shoes")
 
-	// The stolen wallet would detect the recovery and never contact the gate. To test the gate's own check, capture a request now
-	// and replay it later.
+	// After the recovery, the stolen wallet would see that its key is gone, and would not contact the gate. To test that the gate
+	// rejects the stolen token, capture a request before the recovery and replay its token afterwards.
 	var read *http.Request
 	v.intercept(func(w http.ResponseWriter, r *http.Request, gate http.Handler) {
 		if strings.HasSuffix(r.URL.Path, "/2026.json") {

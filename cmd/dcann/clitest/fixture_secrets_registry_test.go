@@ -157,7 +157,7 @@ func leakAdminToken(t *testing.T) leak {
 	}
 }
 
-// leakNodeKey does not start full nodes. It starts only the peer transport, which checks the certificates.
+// leakNodeKey builds the test case for a node's leaked TLS key. It runs only the peer transport, which checks the certificates.
 func leakNodeKey(t *testing.T) leak {
 	p := newPerson(t, "http://127.0.0.1:1")
 	p.runLine("cluster init --dir ./D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 " +

@@ -45,8 +45,8 @@ func TestEveryHolderCommandHandlesWrongClock(t *testing.T) {
 	}
 }
 
-// tryWithClock runs an action with a clock that is wrong by the given offset. A small offset must not matter. With a large
-// offset, the command may fail with a message that contains the given words. Even then, the command must send its revocations.
+// tryWithClock runs an action while the holder's clock is off by the given offset. Up to proof.MaxAge, the command must work.
+// Beyond that, it may fail with an error that contains the text in "words". "grant revoke" must work at any offset.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 

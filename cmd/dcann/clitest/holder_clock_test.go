@@ -145,7 +145,7 @@ func TestBackdatedResponseDoesNotMakeStaleProofFresh(t *testing.T) {
 		p, _ := d.addHolder(d.addVault("Vault"))
 		g := d.approve(p)
 
-		// A wrong Date alone does no harm.
+		// If the proof is fresh, a sign-in succeeds even though the Date header is two hours old.
 		signIn := d.signInAction(p)
 		if !signIn.tookEffect(p.mustRun(append(signIn.args, "--registry", d.replayingRegistry(2*time.Hour))...), "") {
 			t.Error("a proxy's wrong Date has spoilt the sign-in")

@@ -70,8 +70,8 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 
-		// There are three grants. The move's --grant flag will name only the last two. One of those two is revoked after the
-		// export.
+		// Of the three grants, the move's --grant flags name only "kept" and "revoked". The laptop revokes "revoked" after the
+		// export, so the export still shows it as live.
 		unnamed := d.grant
 		kept := d.approve(d.laptop)
 		revoked := d.approve(d.laptop)
@@ -86,8 +86,8 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 		d.expectShopReads(unnamed, "revoked")
 		d.expectShopReads(kept, "shoes")
 
-		// Each of the two moves replaced the grant "kept" with a successor. Three grants have been revoked: the grant "unnamed",
-		// the grant "revoked", and the successor that the phone issued for the grant "revoked".
+		// The grant "kept" was replaced once in each move, and its last successor is live. The three revoked grants are
+		// "unnamed", "revoked", and the successor that the phone issued for "revoked".
 		d.laptop.expectGrants("live", "replaced", "replaced", "revoked", "revoked", "revoked")
 	})
 }

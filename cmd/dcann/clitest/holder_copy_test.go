@@ -49,7 +49,6 @@ func TestMoveCanUseExportIfOldVaultIsDown(t *testing.T) {
 		d.phone.mustRun("vault", "rm", "purchases/a:b/CON")
 		successor := d.moveAndGetSuccessor(d.phone, move...)
 		d.expectShopReads(successor, "shoes")
-		// The repeated move has not restored the deleted file.
 		d.phone.expectExit(program.ExitRefused, "no such file", "vault", "get", "purchases/a:b/CON")
 
 		d.phone.mustRun("vault", "undelete", "purchases/a:b/CON")
@@ -83,8 +82,7 @@ func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 		path := d.phone.file("last.zip")
 		closeArgs := []string{"passport", "close", "--out", path, "--yes"}
 
-		// "dcann passport close" fails without --yes. The slice closeArgs[:4] omits that flag. The command also fails unless
-		// every vault responds.
+		// "dcann passport close" must fail without --yes, which closeArgs[:4] omits. It must also fail while a vault is down.
 		d.phone.expectExit(program.ExitUsage, "It deletes purchases at Next Vault", closeArgs[:4]...)
 		d.newVault.intercept(badGateway)
 		d.phone.expectExit(program.ExitUnavailable, "Next Vault may still have your files", closeArgs...)
@@ -128,8 +126,8 @@ func TestFilesAreExportedBeforePassportIsClosed(t *testing.T) {
 	})
 }
 
-// A gate deletes no folders at an upstream that reports a missing file as present. With --abandon, the holder must still be able
-// to close the passport.
+// This upstream reports that a missing file exists. The gate therefore does not trust the upstream, and refuses to delete folders
+// there. With --abandon, the holder must still be able to close the passport.
 func TestAbandonFlagClosesPassportDespiteUndeletableFolder(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

@@ -97,7 +97,8 @@ func TestIdentityLinkCanBeUsedUntilRemoved(t *testing.T) {
 			alice.expectExit(program.ExitRefused, why, "strand", "move", "--yes", "--to", two.id, holder.LinksStrand)
 		}
 
-		// This link says that Alice is nine years old.
+		// The newest link makes Alice nine years old, which changes the claim age_over_18. The grant can then be neither renewed
+		// nor moved.
 		addLinkWithBirthdate(time.Now().AddDate(-9, 0, 0).Format(time.DateOnly))
 		noSuccessor("now has other details")
 		alice.mustRun("link", "remove", "passport")

@@ -246,7 +246,7 @@ func TestMoveMergesConcurrentChanges(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")
 		second := d.addVault("Second Vault")
-		first.dropFromFolderRequests("freeze") // as if another device had unfrozen the folder
+		first.dropFromFolderRequests("freeze") // the gate never freezes the folder, so writes during the move succeed
 		p, _ := d.addHolder(first)
 		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
 			p.upload("purchases/"+name, "first")

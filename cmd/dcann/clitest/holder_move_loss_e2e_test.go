@@ -62,7 +62,8 @@ func TestMoveKeepsFilesThatOldVaultLost(t *testing.T) {
 	}
 }
 
-// After its rollback, the new vault still has the folder. The folder holds only the files that were copied before the snapshot.
+// The new vault is rolled back to the middle of the move, so its folder lacks the file z. "vault undelete" must point the strand
+// back to the old vault, which still has that file.
 func TestUndeleteUsesOldVaultIfNewOneRollsBack(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -142,7 +143,8 @@ func TestMoveReportsFilesThatItCopiesAgain(t *testing.T) {
 	})
 }
 
-// The move cannot tell whether a missing file was deleted or lost, so it stops until the holder decides.
+// The holder deletes a file at the new vault while the move is unfinished. The resumed move cannot tell whether that file was
+// deleted or lost, so it stops until the holder decides.
 func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
@@ -162,8 +164,8 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 	})
 }
 
-// A gate without digests responds with 500 both for a damaged file and for an outage. If every read fails, the move assumes an
-// outage. If only one read fails, the move reports that file as damaged.
+// A gate that lacks the feature "digests" responds with 500 both for a damaged file and for a storage outage. If every read
+// fails, the move assumes an outage. If only one read fails, the move reports that file as damaged.
 func TestMoveSkipsUnreadableFileIfGateLacksDigests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)

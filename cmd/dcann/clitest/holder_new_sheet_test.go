@@ -212,7 +212,7 @@ func interruptReplacement(t *testing.T, address, flags string, index int, handle
 	// use that same file as the new sheet.
 	p.resultOf(replace, "--lost-sheet").expect(program.ExitUsage, "current sheet")
 
-	// The wallet has kept the keys that the passport lists.
+	// An update succeeds only if the wallet still holds a rotation key that the passport lists.
 	p.runLine("key new --out ./auth")
 	p.runLine("passport update --yes --auth-key ./auth")
 	return true

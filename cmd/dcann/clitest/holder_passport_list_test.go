@@ -106,8 +106,8 @@ func testStrandsOnNewDevice(t *testing.T, h keyHolder) {
 	h.expectStdoutMatches(h.id+` +deactivated`, "passport", "list")
 }
 
-// Decoys pad a passport's record to 8 digests. The test adds four strands, each with a new rotation key. The number of digests
-// must stay at 8.
+// Decoys pad a passport's record to 8 digests. The test replaces a rotation key four times, and adds a strand with each new key.
+// The record must still have 8 digests.
 func testRotationAddsNoDecoys(_ *testing.T, h keyHolder) {
 	for n := range 4 {
 		phone := fmt.Sprint("phone", n)

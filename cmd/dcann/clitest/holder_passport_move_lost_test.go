@@ -23,7 +23,8 @@ func TestMoveIsRepeatableAfterOldCountryIsRestored(t *testing.T) {
 			e.expectExit(1, advice, e.in("xa", command)...)
 		}
 
-		// The restore has revived the key "phone". As soon as the transfer is signed again, lookups must stop showing that key.
+		// The holder removed the key "phone" in xb, but xa's restored record lists it again. Lookups must stop showing that key
+		// as soon as the holder repeats the first step of the move, which signs the transfer.
 		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./safe --to xb --wait 0")...)
 		e.expectFound("xa")
 
@@ -81,8 +82,8 @@ func TestMoveIsRepeatableAfterBothCountriesAreRestored(t *testing.T) {
 		e.restore("xa")
 		e.restore("xb")
 
-		// The wallet does not record a repeated transfer as its own change, so the holder must confirm it with "passport check
-		// --accept".
+		// The holder repeats the move. The wallet does not record the new transfer as its own change, so the holder must confirm
+		// that transfer with "passport check --accept".
 		e.expectExit(program.ExitOK, "dcann passport check --accept", e.in("xa", "move --yes --key ./safe --to xb")...)
 		e.do("xb", "check --accept")
 		e.expectFound("xb")
@@ -217,7 +218,7 @@ func TestResolverRejectsMoveSignedWithKeyRevivedByRestore(t *testing.T) {
 		e.do("xa", "move --wallet ./stolen --key ./phone --to xc")
 		time.Sleep(time.Minute) // let the cached response expire
 		e.expectExit(1, "has lost it in a restore", resolve...)
-		// The lookup fails again when xc's response is cached.
+		// A second lookup, which uses xc's cached response, must fail too.
 		e.expectExit(1, "has lost it in a restore", resolve...)
 
 		e.do("xc", replacePhone+" --wallet ./spare")

@@ -97,8 +97,8 @@ func TestMoveAbroadRevealsPrivateAcceptanceOnlyOnRequest(t *testing.T) {
 			}
 		}
 
-		// If the provider has not accepted the strand, the new country gets no acceptance. A private strand behind a gate moves
-		// in the same way.
+		// The provider has not accepted this strand, so the move has no acceptance to reveal, and needs no extra flag. The same
+		// holds for a private strand behind a gate.
 		_, line := move(false)
 		e.runLine("%s", line)
 		expectAcceptances(0)

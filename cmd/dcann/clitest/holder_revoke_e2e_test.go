@@ -112,7 +112,8 @@ func TestGrantsCanBeConfirmedOrRevokedAfterVaultRestore(t *testing.T) {
 		d.expectShopReads(later, "shoes")
 		d.expectShopReads(revoked, "revoked") // the restore lost the revocation, so the wallet has repeated it
 
-		// Missing grants can be revoked too. If the vault has also lost the grant's strand, the grant's status becomes "dropped".
+		// A grant that the vault has lost can be revoked too. If the vault has also lost the grant's strand, the status becomes
+		// "dropped" instead of "revoked".
 		v.intercept(badGatewayAt(http.MethodPost, vault.PathGrants))
 		p.expectExit(program.ExitUnavailable, "NOT revoked", "grant", "revoke", string(unwanted.name))
 		v.intercept(nil) // back to normal service

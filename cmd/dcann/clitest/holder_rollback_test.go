@@ -39,15 +39,15 @@ func TestExportKeepsOldVersionsAfterUpstreamRollback(t *testing.T) {
 		d.expectExport(program.ExitOK, "shoes", "boots")
 		d.expectExport(program.ExitOK, "shoes")
 
-		// If an upload overwrites the restored version, the next export saves the restored version in an extra archive too.
+		// An upload overwrites the restored version, "shoes". The next export must save that version in an extra archive too.
 		d.phone.upload("purchases/2026.json", "clogs")
 		d.expectExport(program.ExitOK, "clogs", "shoes")
 		d.phone.upload("purchases/2026.json", "socks")
 		d.laptop.upload("purchases/2026.json", "laces")
 		d.expectExport(program.ExitOK, "laces") // ordinary uploads cause no extra archive
 
-		// A restore is also detected if it follows an upload that was never exported.
-		d.phone.upload("purchases/2026.json", "soles") // the restore undoes this write too
+		// The export also detects a restore that undoes an upload which no export has seen.
+		d.phone.upload("purchases/2026.json", "soles")
 		d.tamperWithFiles(root, "soles", "clogs")
 		d.expectExport(program.ExitOK, "clogs", "laces")
 

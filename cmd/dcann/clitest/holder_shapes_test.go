@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A shape is a type of record, such as purchase. "later" stands for a shape of a future release.
+// A shape is a type of data in a vault, such as "purchase". The shape "later" stands for one that only a future release knows.
 func TestGrantWithUnknownShapeOrSubscriptionCanBeMoved(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)

@@ -47,7 +47,7 @@ func TestHolderIsShownOtherGrantsToSameCompany(t *testing.T) {
 	})
 }
 
-// A sign-in reuses the company's grant, unless the company asks for older records than it did before.
+// A sign-in reuses the company's grant, unless the company asks for earlier months than it did before.
 func TestSignInNeedsNewGrantForOlderRecords(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -84,8 +84,8 @@ func TestSignInNeedsNewGrantForOlderRecords(t *testing.T) {
 		signIn("2024-01", "2024-06", true, "--since", "2024-06")
 		signIn("2024-01", "2024-06", false)
 
-		// An empty Since requests the records of all months.
-		signIn("", "2024-06", true) // the months that the holder excluded stay excluded
+		// An empty Since requests all months. That needs a new grant, which still omits the months that the holder excluded.
+		signIn("", "2024-06", true)
 		signIn("", "2024-06", false)
 	})
 }

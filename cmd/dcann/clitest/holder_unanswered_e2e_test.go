@@ -73,8 +73,8 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 	})
 }
 
-// A vault has lost a grant. The grant's successor is at another vault. "grant confirm" must not revive the lost grant, and "grant
-// revoke" must end the successor.
+// A restore makes the old vault lose two grants, which have since been replaced by successors at another vault. "grant confirm"
+// must not revive a lost grant, and "grant revoke" of a lost grant must end its successor.
 func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
@@ -84,7 +84,7 @@ func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
 		laptop, _ := d.addHolder(old)
 		phone := laptop.secondDevice(d)
 
-		// Restore the old vault to a backup that predates two grants. The phone has since moved both grants to the new vault.
+		// Back up the old vault, approve two grants, move them to the new vault from the phone, and restore the backup.
 		var backup bytes.Buffer
 		d.check(old.gate.Load().WriteBackup(t.Context(), &backup, true))
 		kept := d.approve(laptop)

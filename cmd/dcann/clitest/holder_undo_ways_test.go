@@ -156,8 +156,8 @@ func TestUndoOnSameDeviceAddsNoKey(t *testing.T) {
 	})
 }
 
-// After a restore, the key "phone" signs a change, which the repair undoes. The operations that the restore lost still
-// list that key. The key may be stolen, so the repair must ask whether to keep it.
+// After a restore, someone signs a change with the key "phone", and the repair undoes that change. The record that the repair
+// brings back lists "phone" too. That key may have been stolen, so the repair must ask whether to keep it.
 func TestRepairAsksWhetherToKeepSuspectKey(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa")

@@ -294,8 +294,8 @@ func TestRecoveryUndoesChangesByStolenDevice(t *testing.T) {
 		p.expectGrants("key-gone", "key-gone")
 		d.expectShopReads(g, "key-gone")
 
-		// By default, "dcann vault undelete" restores the thief's version. The --version flag selects the original, which is the
-		// first row of the list.
+		// By default, "dcann vault undelete" restores the latest version, which is the thief's. The --version flag selects the
+		// original, which is the first row of "vault ls --deleted".
 		versions := strings.Split(p.mustRun("vault", "ls", "--deleted"), "\n")
 		oldest := strings.Fields(versions[1])
 		p.mustRun("vault", "undelete", "purchases")

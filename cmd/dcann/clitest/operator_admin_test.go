@@ -79,7 +79,6 @@ func TestClusterCommandsPrintJSON(t *testing.T) {
 			}
 		}
 
-		// Notes on stderr are JSON too.
 		var output bytes.Buffer
 		(&program.Session{Stderr: &output, Output: "json"}).Say("a %s", "note")
 		if !json.Valid(output.Bytes()) || !strings.Contains(output.String(), `"message": "a note"`) {

@@ -140,7 +140,7 @@ func TestRestoreFailsIfLatestCheckpointKeyIsUntrusted(t *testing.T) {
 			{"--config SIGNER --trust " + witnessed, program.ExitUsage, "quorum none", ""},
 			{"--config SIGNER --trust " + n.writeFile("none.txt", witness+trust), program.ExitOK, "was restored", ""},
 			{"--config WITNESSED --trust " + witnessed, program.ExitOK, "was restored", ""},
-			// CONFIG describes a spare server, which signs nothing.
+			// A spare server (CONFIG) signs no checkpoints, so it accepts a trust file with witnesses.
 			{"--config CONFIG --trust " + witnessed, program.ExitOK, "was restored", ""},
 			{"--config SIGNER --rehearse SCRATCH --trust " + witnessed, program.ExitOK, "passed", ""},
 			{"--rehearse SCRATCH --trust " + other, program.ExitRefused, "does not know", ""},

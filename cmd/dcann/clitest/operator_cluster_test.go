@@ -126,7 +126,6 @@ func TestMemberRemovalHonoursRetryFlag(t *testing.T) {
 	}
 }
 
-// TestBackupLeavesNoFileIfResponseIsInvalid checks that no file remains if the node's response is truncated or is not an archive.
 func TestBackupLeavesNoFileIfResponseIsInvalid(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
@@ -166,8 +165,7 @@ func TestBackupLeavesNoFileIfResponseIsInvalid(t *testing.T) {
 	}
 }
 
-// TestBackupRemovesAbandonedPartialFiles checks that a backup removes the unfinished files of killed backups. Each such file can
-// be as large as the registry.
+// A killed backup leaves an unfinished file, which can be as large as the registry. The next backup must remove that file.
 func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		dir := t.TempDir()
@@ -197,8 +195,7 @@ func TestBackupRemovesAbandonedPartialFiles(t *testing.T) {
 	})
 }
 
-// TestBackupRejectsTruncatedArchive checks that a backup rejects an archive whose end is missing, even if the HTTP response
-// itself is complete.
+// The HTTP response is complete, but the archive in it lacks its end.
 func TestBackupRejectsTruncatedArchive(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		from := filepath.Join(t.TempDir(), "from")
@@ -261,8 +258,7 @@ type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// TestRestoreCanBeInterruptedAndRepeated checks that a signal stops a restore that is blocked on reading a pipe, and that the
-// restore can then be repeated.
+// A signal must stop a restore even while the restore is blocked on reading a pipe.
 func TestRestoreCanBeInterruptedAndRepeated(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -147,8 +147,8 @@ func TestGateWarnsBeforeInodesRunOut(t *testing.T) {
 		return fetchStatusAndBody(http.MethodGet, "http://"+gate.address+"/metrics", "")
 	}
 
-	// The data directory is on a file system that reports no inode count. Each case mounts a file system with 1,000 inodes,
-	// either over the data directory or on one of its subdirectories.
+	// Mount a file system that reports no inode count on the data directory. Then mount one with 1,000 inodes, either over the
+	// data directory or on one of its subdirectories.
 	for _, mountPoint := range []string{".", "files", "resolver"} {
 		t.Run("few inodes in "+mountPoint, func(t *testing.T) {
 			t.Parallel()

@@ -79,7 +79,7 @@ func TestApprovedRenameIsNotReportedAsTheft(t *testing.T) {
 		a.runLine("sign --yes --key ./org.pem --out ./unsent.txt ./unsent.json")
 		a.runLine("org check %s", id)
 
-		// The strongest key signed this update, so "org check" cannot advise undoing it.
+		// A thief signs an update with the strongest key. No key can undo that update, so "org check" must not advise an undo.
 		a.runLine("org update --yes --wallet ./thief --key ./org.pem --use Marketing:Location %s", id)
 		a.expect(program.ExitRefused, `(?s)cannot be undone.*If you did not sign that, ask the registry's operator`, "org", "check", id)
 	})

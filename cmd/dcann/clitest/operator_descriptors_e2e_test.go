@@ -14,8 +14,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// TestNodeRefusesToStartWithTooFewDescriptors checks that a node with too few file descriptors does not start, and says
-// what to do.
 func TestNodeRefusesToStartWithTooFewDescriptors(t *testing.T) {
 	t.Parallel()
 	const command = `ulimit -n 300 && exec dcann serve --dev --admin off --http 127.0.0.1:0 --data "$1"`

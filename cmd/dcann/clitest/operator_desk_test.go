@@ -17,7 +17,7 @@ func TestDecisionOnClerkPageCanBeSubmitted(t *testing.T) {
 		dir := a.file("desk")
 		address := freeAddress(t)
 
-		// The link survives a restart.
+		// The page must listen on loopback only, and its link must stay the same after a restart.
 		a.expect(program.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
 		link, stop := startClerkPage(t, a.registryProxy.URL, dir, address)
 		stop()

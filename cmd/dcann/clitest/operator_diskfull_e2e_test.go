@@ -21,8 +21,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// TestNodeOnFullDiskServesReadsAndResumesWrites checks a node whose disk fills up. The node rejects writes, and says why. It
-// still serves reads, and loses nothing that it acknowledged. It accepts writes again by itself once there is space.
+// A node with a full disk rejects writes, and says why. It still serves reads, and loses nothing that it acknowledged. It accepts
+// writes again by itself once there is space.
 func TestNodeOnFullDiskServesReadsAndResumesWrites(t *testing.T) {
 	t.Parallel()
 	const minFree = 16 << 20

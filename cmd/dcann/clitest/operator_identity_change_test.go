@@ -100,7 +100,7 @@ func TestInvalidOrExpiredPresignedUpdateIsRejected(t *testing.T) {
 		p.runLine("org accredit --unsigned ./none ./domain.json").expect(program.ExitUsage, "is not signed")
 		p.runLine("org accredit --unsigned ./none ./domain DID").expect(program.ExitUsage, "accredit it alone")
 
-		// Each command refuses an update whose time has passed.
+		// Each command refuses a presigned update once the time for submitting it has passed.
 		p.handIn("late", "0", "--name Late")
 		p.approve("late")
 		time.Sleep(11 * time.Minute)
@@ -116,8 +116,8 @@ func TestInvalidOrExpiredPresignedUpdateIsRejected(t *testing.T) {
 	})
 }
 
-// The approval of a presigned update takes that update's timestamp, and ignores --send-in. An approval dated further ahead would
-// block a later suspension.
+// The operator's approval takes the timestamp of the presigned update, and ignores --send-in. If the approval were dated later, a
+// suspension signed before that date would be rejected.
 func TestApprovalUsesTimeOfPresignedUpdate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// Every link on the page at GET / must work. The test needs a whole node, because package api alone does not serve the explorer.
+// The test needs a whole node, because the page links to the explorer, which package api alone does not serve.
 func TestNodeServesIndexPageWithWorkingLinks(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -79,8 +79,7 @@ func TestNodeNotifiesServiceManager(t *testing.T) {
 	}
 }
 
-// TestNodeRefusesToStartIfNotifySocketIsMissing checks that a node does not start if it cannot reach the service manager. If the
-// node did start, the service manager would wait in vain for the ready message.
+// If the node started without reaching the service manager, the service manager would wait in vain for the ready message.
 func TestNodeRefusesToStartIfNotifySocketIsMissing(t *testing.T) {
 	t.Parallel()
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))

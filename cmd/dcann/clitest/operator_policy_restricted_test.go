@@ -33,8 +33,8 @@ func TestPolicyUpdateWarnsIfKeyRightsChange(t *testing.T) {
 	})
 }
 
-// Each refusal suggests two commands. The first leaves the existing keys unchanged. The second drops or promotes existing keys,
-// as the refused command's flags imply.
+// Each case has flags that would drop an existing key or lift its restriction, so "policy next" refuses them. The refusal
+// suggests two commands: the first keeps the existing keys as they are, and the second makes the change anyway.
 func TestRefusedPolicyUpdateSuggestsWorkingCommands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)

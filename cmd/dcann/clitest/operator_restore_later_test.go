@@ -80,7 +80,8 @@ func TestRestoreFromOutdatedCopiesFails(t *testing.T) {
 		restore(bothFull, filepath.Join(bothFull, filepath.Base(full))).expect(program.ExitRefused, filepath.Base(lastFull))
 		restore(bothFull, filepath.Join(bothFull, filepath.Base(lastFull))).expect(program.ExitOK, "!later changes")
 
-		// These restores are not refused, because they lose nothing or the operator has already chosen.
+		// These restores are not refused. Each is a dry run, loses no known write, or has a flag that states the operator's
+		// choice.
 		restore(withChanges, copies, "--plan").expect(program.ExitOK, "WARNING: backup-dir has later changes")
 		restore(withChanges, copies, "--rehearse", t.TempDir()).expect(program.ExitOK, "WARNING: backup-dir has later changes")
 		restore(withChanges, copies, "--until", copiedAt).expect(program.ExitOK, "!later changes")

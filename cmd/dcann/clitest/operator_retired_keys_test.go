@@ -93,8 +93,7 @@ func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
 		p.resultOf(entry+" --retry 0 --endpoint %s", unsigned.URL).expect(program.ExitOK,
 			"cannot fetch the signed policies", keepsZoneKeys, `"accreditationKeys": []`, "The nodes claim ["+next+"]")
 
-		// If the fake node's keys contradict the signed policies that another node serves, "zone entry" still reports the
-		// conflict.
+		// With both nodes, "zone entry" reports a conflict once the fake node's keys differ from the real node's signed policies.
 		const conflict = "other accreditation keys in policy 2 than the signed policy 2"
 		both := entry + " --endpoint http://" + address + "," + unsigned.URL
 		p.resultOf("%s", both).expect(program.ExitOK, "!"+conflict)

@@ -121,7 +121,7 @@ func TestOutdatedZoneEntryCannotUndoLaterBoardDecision(t *testing.T) {
 		spareKey := b.writeEntry("spare", "--add-accreditation-key ./safe")
 		b.decide(b.writeEntry("new-contact", "--contact second"))
 		b.propose(oldContact).expect(program.ExitUsage, "would undo the change of its contact", "--overwrite")
-		b.propose(oldContact+" --overwrite").expect(program.ExitOK, `"first"`) // the entry sets only the contact
+		b.propose(oldContact+" --overwrite").expect(program.ExitOK, `"first"`) // the outdated contact is proposed anyway
 
 		// This entry is just as old, but is accepted because it does not touch the contact.
 		if c := b.decide(spareKey); c.Contact != "second" || len(c.Accreditation) != 2 {
@@ -138,8 +138,8 @@ func TestOutdatedZoneEntryCannotUndoLaterBoardDecision(t *testing.T) {
 	})
 }
 
-// After the restore, the policy allows only the old log's key. The new log therefore publishes nothing, and the registry's policy
-// cannot be verified.
+// The policy allows only the old log's key, so the restored node cannot publish its new log. The policy that withdrew the stolen
+// key therefore cannot be verified. The proposal must warn that the zone still lists that key.
 func TestZoneProposalAfterRestoreWarnsOfWithdrawnKey(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		b := zoneBoard{newEmigrant(t, "xa")}

@@ -52,7 +52,8 @@ func TestEveryServerCanRestoreEncryptedBackup(t *testing.T) {
 			},
 			{name: "node", backup: "backup", restore: "restore --config $settings --unverified", file: `registry-x\w-.+-\w+Z-\w{12}[\w-]*`},
 		} {
-			// Each call appends a value for --min-free. The first backup demands 1000 TiB of free space, so it fails.
+			// The command line ends in --min-free, and each run below appends the value. The first run demands 1000 TiB, so it
+			// fails.
 			backup := server.backup + " --admin $" + server.name + "Admin --dir $dir --keep 2 --recipient $recipient --min-free "
 			f.expectExit(program.ExitRefused, "is too full", backup+"1000TiB")
 			if last := f.lastBackup(server.name); last != 0 {

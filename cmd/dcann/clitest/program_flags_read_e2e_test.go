@@ -131,8 +131,8 @@ func (g callGraph) named(objects []types.Object) (all []*declaration) {
 	return all
 }
 
-// describing returns the declarations that contain c.Short as a string literal. If there are none, it returns those that contain
-// a prefix of c.Short.
+// The method "describing" finds a command's code by its one-line description, c.Short. It returns the declarations that contain
+// c.Short as a string literal or, if there are none, those that contain a prefix of it.
 func (g callGraph) describing(c *cobra.Command) []*declaration {
 	var whole, begun []*declaration
 	begins := func(text string) bool {

@@ -55,8 +55,7 @@ func TestProviderAcceptsNewStrandAfterReplacement(t *testing.T) {
 	})
 }
 
-// TestBulkResolveResumesAfterInterruption checks that a second run looks up only the remaining rows, and produces the same file as an
-// uninterrupted run.
+// The second run must look up only the remaining rows, and must produce the same file as an uninterrupted run.
 func TestBulkResolveResumesAfterInterruption(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		// The connection breaks in the second batch. The fake registry's lookup counter, n, keeps counting across both runs.
