@@ -38,8 +38,8 @@ type Countries struct {
 // Quorum says how many cosignatures a client requires on a checkpoint by default.
 type Quorum struct {
 	// Witnesses is how many other countries must cosign. If a country has fewer witnesses than that, all of its witnesses must
-	// cosign. The number must be more than half of a country's witnesses, so that two halves cannot each cosign a different fork
-	// of the log.
+	// cosign. The number must be more than half of a country's witnesses. Otherwise, each half could cosign a different fork of
+	// the log.
 	Witnesses int `json:"witnesses"`
 	Auditors  int `json:"auditors"`
 }
@@ -115,9 +115,9 @@ type Log struct {
 	Key      string `json:"key"` // a note verifier key, whose name is the log's origin
 	Decision string `json:"decision,omitzero"`
 
-	// Successor is an accreditation key of the new operator, if this log begins a handover of the country's registry. Normally, a
-	// policy must be signed by a key that the previous policy lists. The Successor key is exempt from that rule for one policy,
-	// so the handover does not depend on the old operator.
+	// Successor is set if this Log begins a handover of the registry to a new operator. It is one of that operator's
+	// accreditation keys. A policy must normally be signed by a key that the previous policy lists. The Successor key may sign
+	// one policy without being listed, so the handover does not depend on the old operator.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
 	// Ended means that the key is no longer accepted for new checkpoints. The key stays in the zone, because the records of
@@ -177,7 +177,7 @@ func (cs Countries) Witnesses(witnessedCountry *Country) (witnessCountries []*Co
 	return witnessCountries
 }
 
-// TrustFile returns the keys and the quorum that a client requires of a country by default, as a C2SP tlog-policy.
+// TrustFile returns the default trust file for c's log: the log's keys, its cosigners and the quorum, as a C2SP tlog-policy.
 func (cs Countries) TrustFile(c *Country) []byte {
 	// A resolver drops its cached results when the trust file changes. The file's first line, a comment, lists the accreditation
 	// keys, so that a change to those keys also drops the cache.

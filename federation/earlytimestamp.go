@@ -47,7 +47,7 @@ func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, 
 	}
 
 	file, err := s.Source.Open(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: s.connected}), name)
-	s.newRoot = s.newRoot || err == nil // only newer roots are requested before the timestamp
+	s.newRoot = s.newRoot || err == nil // every file requested before the timestamp is a newer root
 	return file, err
 }
 
@@ -60,6 +60,6 @@ func (s *earlyTimestamp) connected(info httptrace.GotConnInfo) {
 	}
 
 	s.start.Do(func() {
-		s.fetching.Go(func() { s.text, _ = Read(s.ctx, s.Source, TimestampFile) }) // on failure, Open retries
+		s.fetching.Go(func() { s.text, _ = Read(s.ctx, s.Source, TimestampFile) }) // if this fails, Open fetches it again
 	})
 }

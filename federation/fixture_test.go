@@ -183,8 +183,8 @@ func (fx *fixture) write(name string, text []byte) {
 	fx.must(fx.dir.Write(federation.File{Name: name, Text: text}))
 }
 
-// forge reads the signed file named by "from", applies the change function, and writes the result to the file named by "to". Only
-// the given signers sign it.
+// forge reads a signed file, changes its content, and writes the result under another name, or the same one. The result is signed
+// only by the given signers.
 func forge[T metadata.Roles](fx *fixture, from, to string, change func(*T), signers ...string) {
 	m := rogue.Must(new(metadata.Metadata[T]).FromBytes(fx.read(from)))
 	change(&m.Signed)

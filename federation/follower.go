@@ -221,7 +221,8 @@ func (f *Follower) refresh(ctx context.Context, stopAtFresh bool) error {
 		f.recordSources(errs)
 	}
 
-	// Fall back on the registries if the sources have failed, or seem to lag.
+	// Also ask registry nodes if all sources have failed, the timestamp is old, or the zone has not changed after a call to
+	// Hurry.
 	if z := f.Zone(); z != nil {
 		stillOutdated := expectsNewer && before != nil && before.Version == z.Version
 		allFailed := !slices.ContainsFunc(errs, isGood)
@@ -309,7 +310,7 @@ func (f *Follower) RefreshFrom(ctx context.Context, source Source) error {
 	return nil
 }
 
-// isGood reports whether a result of RefreshFrom means that the source had a valid zone.
+// isGood reports whether a result of RefreshFrom means that the source had a valid zone, whether or not the zone could be stored.
 func isGood(err error) bool { return err == nil || errors.Is(err, ErrNotStored) }
 
 type memorySource []File
@@ -373,8 +374,8 @@ func (f *Follower) Run(ctx context.Context, refreshInterval time.Duration, onRef
 	}
 }
 
-// The method interval returns the delay before the next refresh. That is the "every" argument, capped at sourceRetryInterval
-// while a source is unusable.
+// The method interval returns the delay before the next refresh: the given duration, but at most sourceRetryInterval while a
+// source is unusable.
 func (f *Follower) interval(every time.Duration) time.Duration {
 	if errors.Join(f.SourceErrors()...) != nil {
 		return min(every, sourceRetryInterval)
@@ -401,7 +402,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}
 
-	// Do not check the timestamp role here. An expired timestamp only marks results as stale.
+	// Reject the zone if root, targets or snapshot has expired. An expired timestamp only marks results as stale.
 	for _, role := range z.Roles[:timestampIndex] {
 		if !role.Expires.After(now) {
 			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}

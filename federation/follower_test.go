@@ -26,8 +26,7 @@ import (
 )
 
 // The fixture's follower starts with version 1 of the TUF root and targets, which need signatures from two of anna, ben and cleo.
-// The key "online" signs the timestamp and the snapshot. In the expected errors, "got 1, want 2" is the number of valid
-// signatures.
+// The key "online" signs the timestamp and the snapshot. In the expected errors, "got 1, want 2" counts valid signatures.
 func TestFollowerRefusesBadZoneAndKeepsLastGoodOne(t *testing.T) {
 	t.Parallel()
 
@@ -351,7 +350,7 @@ func (a alteredSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 	return a.Source.Open(ctx, name)
 }
 
-// Whatever bytes are spliced into one file of a zone, Verify fails or returns the original zone.
+// The fuzzer splices arbitrary bytes into one file of a zone. Verify must then fail, or return the original zone.
 func FuzzVerifyAlteredFile(f *testing.F) {
 	fx := newFixture(f)
 	p := fx.propose()

@@ -123,8 +123,8 @@ func (f *Follower) setZone(z *Zone) {
 	f.zone.Store(z)
 }
 
-// fingerprint returns the newest root and the timestamp, which together identify all trusted files. The caller holds
-// f.mu.
+// fingerprint returns the contents of the newest root file and of the timestamp file, which together identify all trusted files.
+// The caller holds f.mu.
 func (f *Follower) fingerprint() []byte {
 	root := f.roots[len(f.roots)-1].Text
 	if z := f.Zone(); z != nil {

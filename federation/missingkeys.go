@@ -15,7 +15,7 @@ import (
 
 const (
 	minRefreshInterval = 5 * time.Second // minimum pause after a refresh that found no newer zone
-	maxMissingKeys     = 1000            // limit for the size of missingKeys.refreshed
+	maxMissingKeys     = 1000            // the maximum number of entries in missingKeys.refreshed
 )
 
 // missingKeys is the rate limiter of isNewest.
@@ -55,8 +55,8 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, version regis
 		}
 	}()
 
-	// Try the node first. Even if the configured sources lag, an honest node has a zone that lists the node's key. A lying node
-	// has no such zone, so an error from the node is ignored.
+	// Try the node first: an honest node serves a zone that lists its key, even if the configured sources lag. Ignore any error
+	// from the node, because the node may be lying.
 	_ = f.RefreshFrom(ctx, f.sourceAtNode(node))
 	if !unchanged() {
 		return false

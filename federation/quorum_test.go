@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// The base zone has three countries and one auditor. Its quorum is two witnesses and one auditor, so it has no spare cosigner.
+// The base zone has three countries and one auditor. Its quorum of two witnesses and one auditor requires every cosigner.
 func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -31,8 +31,7 @@ func TestProposalWarnsOfRiskyQuorumAndKeyChanges(t *testing.T) {
 		}
 	}
 
-	// The "restored" helper returns a change that gives country fr a new log, as after a restore. The change also sets fr's
-	// accreditation keys.
+	// restored returns a change that sets country fr's accreditation keys, and gives fr a new log, as after a restore.
 	restored := func(successor jws.Multikey, keys ...jws.Multikey) func(proposal) {
 		return func(p proposal) {
 			fr := *p.Countries.Find("fr")

@@ -166,7 +166,7 @@ func TestRefreshChecksExpiryAtItsStartTime(t *testing.T) {
 	fx.must(fx.follower.RefreshFrom(t.Context(), hookedSource{fx.dir, func(string) { fx.now = fx.now.Add(25 * time.Hour) }}))
 }
 
-// TUF 5.3.10: the root expires after a year. The follower must then request the next root, and no other file.
+// TUF 5.3.10: the root expires after a year. The follower must then ask for the next root and, finding none, fetch no other file.
 func TestRefreshFailsEarlyIfRootHasExpired(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

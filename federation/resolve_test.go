@@ -19,7 +19,6 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// newResolver returns a resolver that uses the fixture's clock.
 func (fx *fixture) newResolver(trust resolver.Trust) *resolver.Resolver {
 	return resolver.New(trust, resolver.Options{Now: fx.clock, Timeout: 2 * time.Minute})
 }
@@ -36,7 +35,6 @@ func (fx *fixture) newResolveFunc(trust resolver.Trust) func(time.Duration) (*re
 	}
 }
 
-// errorOf returns only the error of a lookup.
 func errorOf(_ *resolver.Result, err error) error { return err }
 
 // The fixture's zone starts at targets version 1. Each setStatus publishes the next version, with the decision "2027/1" and

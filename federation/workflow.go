@@ -36,7 +36,7 @@ import (
 type update struct {
 	start   time.Time // 5.1: every check uses this one time
 	roots   []File    // 5.2: from the pinned root to the newest trusted one; step 5.3 appends to it
-	current *Zone     // the trusted timestamp, snapshot and targets; can be nil
+	current *Zone     // the zone that is trusted so far, or nil
 	from    Source
 }
 
@@ -175,7 +175,8 @@ func Open(ctx context.Context, trustedRoot []byte, source Source) (*Zone, error)
 	return r.loadRest(ctx)
 }
 
-// A loader fetches the files that belong to one root. The go-tuf library verifies their signatures, hashes and versions.
+// A loader fetches the timestamp, snapshot, targets and countries.json, and verifies them against one root. The go-tuf library
+// checks their signatures, hashes and versions.
 type loader struct {
 	trusted *trustedmetadata.TrustedMetadata
 	from    Source

@@ -213,9 +213,9 @@ func Verify(ctx context.Context, trustedRoot []byte, source Source, now time.Tim
 	return z, z.CheckTime(now)
 }
 
-// OpenOwn is like Open, for a directory that only the caller writes to. The caller writes a new root before the other files.
-// After an interruption, those files may still belong to an older root. OpenOwn therefore tries the roots from newest to oldest,
-// and returns the first zone that verifies. If no zone verifies, OpenOwn returns the error for the newest root.
+// OpenOwn is like Open, for a directory that only the caller writes to. An interrupted write may have stored a new root, but left
+// the other files of an older root. OpenOwn therefore tries the roots from newest to oldest, and returns the first zone that
+// verifies. If no zone verifies, OpenOwn returns the error for the newest root.
 func OpenOwn(rootChain []File, ownDir Dir) (z *Zone, newestRootErr error) {
 	for _, root := range slices.Backward(rootChain) {
 		z, err := Open(context.Background(), root.Text, ownDir)

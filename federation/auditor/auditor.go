@@ -77,7 +77,7 @@ type Auditor struct {
 type status struct {
 	progress       atomic.Pointer[AuditProgress]
 	timelineNumber atomic.Uint64 // timeline number of the registry's newest published log
-	settled        atomic.Bool   // true once every stored suspicion of a rule violation has been checked
+	settled        atomic.Bool   // true once every suspicion found on disk has been confirmed or dismissed
 }
 
 // registryConfig is the part of Config that SetTrustAndNodes can replace.
@@ -86,11 +86,11 @@ type registryConfig struct {
 	nodes []*client.Client
 }
 
-// AuditProgress describes how far the audit has got.
+// AuditProgress describes how much of a log has been audited.
 type AuditProgress struct {
 	Origin   string    `json:"origin"`
 	Audited  int64     `json:"audited"`  // number of audited leaves
-	Size     int64     `json:"size"`     // size of the largest checkpoint
+	Size     int64     `json:"size"`     // size of the largest checkpoint seen
 	Subjects int       `json:"subjects"` // number of distinct subjects (records, strands and so on) in the log
 	Time     wire.Time `json:"time"`     // time of the last audited leaf
 
@@ -158,9 +158,9 @@ func (a *Auditor) Close() (err error) {
 // Progress returns the progress of the latest audit. It is zero before the first.
 func (a *Auditor) Progress() AuditProgress { return *a.status.progress.Load() }
 
-// AuditPublishedCheckpoints fetches each node's published checkpoint, and audits the checkpoints from oldest to newest. It
-// returns the first MisbehaviourError whose Final field is set. If there is no such error, it returns the result for the newest
-// checkpoint. Before contacting any node, it confirms or dismisses any stored suspicion of a rule violation.
+// AuditPublishedCheckpoints fetches each node's published checkpoint, and audits them from oldest to newest. It stops at a
+// MisbehaviourError whose Final field is set, and otherwise returns the result for the newest checkpoint. Before contacting any
+// node, it confirms or dismisses any stored suspicion of a rule violation.
 func (a *Auditor) AuditPublishedCheckpoints(ctx context.Context) error {
 	if !a.status.settled.Load() {
 		if err := a.exclusively(ctx, a.settleSuspicions); err != nil {

@@ -116,10 +116,10 @@ func TestAuditResumesAfterRestart(t *testing.T) {
 	f.expectAudit(early, nil, "") // a node that is behind
 }
 
-// A signed checkpoint that breaks the rules gives a final finding, with evidence that others can check.
+// A signed checkpoint that breaks the rules gives a MisbehaviourError with Final set, and evidence that others can check.
 func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 	t.Parallel()
-	// Each map key is a substring of the expected finding. The "earlier" parameter is a copy of the registry without its last 600
+	// Each map key is a substring of the expected error. The "earlier" parameter is a copy of the registry without its last 600
 	// entries.
 	for want, misbehave := range map[string]func(r, earlier *rogue.Registry) rogue.Snapshot{
 		"seals a wrong map": func(r, earlier *rogue.Registry) rogue.Snapshot {
@@ -165,7 +165,7 @@ func TestProvenMisbehaviourStopsAuditPermanently(t *testing.T) {
 				t.Errorf("got the finding %+v, whose evidence proves %v, %v, want a final finding with the same detail", found, proved, err)
 			}
 
-			// Neither an honest log nor a restart clears the finding.
+			// Neither an honest log nor a restart clears the error.
 			f.expectAudit(honest, registry.Unverifiable, want)
 			f.restart()
 			f.expectAudit(honest, registry.Unverifiable, "found to misbehave")
@@ -202,7 +202,6 @@ func TestForgedResponseIsNotReportedAsMisbehaviour(t *testing.T) {
 	f.expectAudit(f.SealAndSnapshot(), nil, "")
 }
 
-// The audit reaches the end of the log even if the first of two nodes is faulty.
 func TestAuditUsesAnotherNodeIfOneIsFaulty(t *testing.T) {
 	t.Parallel()
 	f, bad := newFixture(t), rogue.NewNode()

@@ -64,7 +64,7 @@ func BenchmarkAudit(b *testing.B) {
 		c.run(upgraded, "upgrade from the baseline")
 	}
 
-	c.grow(min(passports/100, 1600)) // worst case: slightly fewer leaves than would trigger a flush
+	c.grow(min(passports/100, 1600)) // too few leaves to trigger a flush, so the restart must replay them all
 	for _, p := range programs {
 		c.killAfterAudit(p)
 	}

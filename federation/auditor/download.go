@@ -14,9 +14,9 @@ import (
 // batchLeaves is how many leaves are fetched, validated and stored at a time.
 const batchLeaves = tileWidth * tileWidth
 
-// Numbers of concurrent tile requests. The first attempt uses manyFetchers. That many requests fit into one HTTP/2 connection,
-// and fetch a batch in four round trips. Some of them may time out on a slow link, or exceed a low rate limit. The missing tiles
-// are then fetched with fewFetchers.
+// Numbers of concurrent tile requests. The first attempt uses manyFetchers: that many requests fit into one HTTP/2 connection,
+// and fetch a batch in four round trips. If some requests time out on a slow link, or exceed a low rate limit, a second attempt
+// fetches the missing tiles with fewFetchers.
 const (
 	manyFetchers = 64
 	fewFetchers  = 8
@@ -29,7 +29,7 @@ type download struct {
 	former storedLog // the log from before a restore; zero if there is no such log
 }
 
-// A batch is a sequence of consecutive leaves. It also holds the log's proven size and root hash after the last of those leaves.
+// A batch holds consecutive leaves, and the log's proven size and root hash after the last of them.
 type batch struct {
 	leaves []merkle.Leaf
 	end    proof.Prefix
@@ -117,9 +117,9 @@ func (d download) fetch(ctx context.Context, tiles []*leafTile, fetchers int) er
 	return work.Wait()
 }
 
-// The method reuse copies full tiles from the log that the auditor stored before a restore. A tile is copied only if it has the
-// same hash in the target log. If the old state could not be rewound, the new log is audited from its first leaf. Copying then
-// saves most downloads, because a restored registry's log begins with the leaves in the backup.
+// The method reuse saves downloads after a restore. The restored registry's log begins with the leaves in the backup, which the
+// auditor has already stored for the former log. The method copies each full tile from there that has the same hash in the target
+// log. This matters if the former log's state could not be rewound, so that the new log is audited from its first leaf.
 func (d download) reuse(ctx context.Context, tiles []*leafTile) error {
 	fullTiles := min(d.former.size, d.target.Size) / tileWidth
 	upper := d.node.Tiles(ctx, d.target)

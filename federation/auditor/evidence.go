@@ -26,7 +26,7 @@ func (m *mirror) keepEvidence(misbehaviour *audit.MisbehaviourError) error {
 	}
 	path, err := m.dir.SaveEvidence(e, section(m.file, 0, leafCount))
 
-	// A wrong clock can be corrected. Every other finding permanently ends the audit of this log.
+	// A wrong clock can be corrected. Any other misbehaviour permanently ends the audit of this log.
 	f := &MisbehaviourError{Detail: misbehaviour.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
 		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", misbehaviour, err)

@@ -83,7 +83,7 @@ func readLeaves(file io.ReaderAt, from, to int64, each func([]merkle.Leaf) error
 	return fmt.Errorf("%w: %v", errBadLeaves, err)
 }
 
-// readTile returns leaves from the start of the tile with the given index. The "width" argument says how many.
+// readTile returns the first width leaves of the tile with the given index.
 func readTile(file io.ReaderAt, index int64, width int) (tile []merkle.Leaf, _ error) {
 	first := index * tileWidth
 	err := readLeaves(file, first, first+int64(width), func(leaves []merkle.Leaf) error {
@@ -109,8 +109,7 @@ func hashOfTile(leaves []merkle.Leaf) merkle.Hash {
 	return tree.Root()
 }
 
-// hashIn returns the hash of the leaf tile with the given index. The "upper" argument is the level-1 tile that covers the leaf
-// tile.
+// hashIn returns the hash of the leaf tile with the given index, taken from the level-1 tile that covers it.
 func hashIn(upper []byte, index int64) merkle.Hash {
 	const hashSize = int64(len(merkle.Hash{}))
 	return merkle.Hash(upper[index%tileWidth*hashSize:])

@@ -32,8 +32,8 @@ func (f *fixture) expectNoEvidence() {
 	}
 }
 
-// The auditor first verifies that a checkpoint signed with the new key is consistent with the stored checkpoint. After that, it
-// can again report a fork as misbehaviour.
+// After the rotation, the auditor cannot verify its stored checkpoint, and so cannot use it as evidence. Once it has audited a
+// consistent checkpoint that is signed with the new key, it can again report a fork as misbehaviour.
 func TestAuditContinuesAfterMissedKeyRotation(t *testing.T) {
 	t.Parallel()
 	for _, grown := range []int{0, 10} {

@@ -46,8 +46,8 @@ func (a *Auditor) openMirror(origin string) (*mirror, error) {
 		return nil, err
 	}
 
-	// Look for the log from before a restore. If there is no usable one, all leaves are downloaded. Fail only if a transient OS
-	// error may have hidden that log. FindLostEntries reports all other errors.
+	// Find the former log, from before a restore. Without a usable one, all leaves are downloaded, so most errors can be left for
+	// FindLostEntries to report. Fail only if a transient OS error may have hidden the former log.
 	m.former, err = formerLog(a.config.Data, origin)
 	_, timeline := proof.SplitOrigin(origin)
 	needsRewind := timeline > 1 && m.audited.Size == 0
@@ -80,7 +80,7 @@ func (m *mirror) openStored(trust *proof.Trust, signed string) (proof.Checkpoint
 	return c, err
 }
 
-// lacksKeyOf reports whether the "signed" argument is a well-formed note that has no signature by any log key in the trust file.
+// lacksKeyOf reports whether a signed note is well-formed, but is signed by none of the trust file's log keys.
 func lacksKeyOf(trust *proof.Trust, signed string) bool {
 	var verifiers []note.Verifier
 	for _, log := range trust.Logs() {
@@ -233,7 +233,8 @@ func (m *mirror) replayTail(ctx context.Context) (err error) {
 	}
 
 	err = readLeaves(m.file, head.Size, m.audited.Size, func(leaves []merkle.Leaf) error {
-		// Stop if a newer log has replaced this one. Otherwise anyone could delay the new log's audit by triggering this replay.
+		// Stop if a newer log has replaced this one. Otherwise anyone could resend an old checkpoint to start this replay, and so
+		// delay the audit of the new log.
 		if m.hasEnded() {
 			return errEnded(m.target.Origin)
 		}

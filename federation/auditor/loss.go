@@ -23,8 +23,7 @@ import (
 // from its new log. A loss is not evidence of misbehaviour. The registry may also have lost later entries that the auditor never
 // saw.
 type LostEntries struct {
-	// Former is the origin of the former log. It is empty if the auditor has no copy of that log, and so cannot tell what was
-	// lost.
+	// Former is the origin of the former log. It is empty if the auditor has no copy of that log, and cannot tell what was lost.
 	Former string
 	Until  wire.Time // time of the former log's last audited leaf
 
@@ -147,10 +146,10 @@ const maxLeavesPerMillisecond = 100_000
 
 // leafFinder searches an audited log for leaves in a single pass. It relies on leaf times never decreasing.
 type leafFinder struct {
-	rest *bufio.Reader // the unread leaves, all later than leafFinder.time
+	rest *bufio.Reader // the unread leaves, all later than the last leaf searched for
 
 	time   int64
-	leaves map[merkle.Leaf]bool // the leaves whose timestamp equals leafFinder.time
+	leaves map[merkle.Leaf]bool // the leaves with the same timestamp as the last leaf searched for
 }
 
 // The method has reports whether the log contains the given leaf. Successive calls must pass leaves in time order.

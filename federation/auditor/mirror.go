@@ -59,7 +59,7 @@ type mirror struct {
 // damaged.
 type violation struct{ error }
 
-// A step is the result of replaying a chunk of leaves. It stays in memory until mirror.commit stores it.
+// A step is the result of replaying up to stepLeaves leaves. It stays in memory until mirror.commit stores it.
 type step struct {
 	update *auditstore.Update
 	rules  audit.Checker

@@ -105,7 +105,7 @@ func (h *history) expectApproval() {
 	}
 }
 
-// misbehave breaks one rule. Most of these violations can be detected only from the auditor's stored state of an old subject.
+// misbehave breaks one rule. To detect most of these violations, the auditor needs its stored state of an old subject.
 func (h *history) misbehave(kind int) {
 	var old merkle.Leaf // the last leaf of some passport
 	first := slices.IndexFunc(h.leaves, func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypeCreate })

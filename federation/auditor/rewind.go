@@ -42,7 +42,8 @@ func (a *Auditor) rewindFormer(ctx context.Context, s source, m *mirror) error {
 	err := a.copyFormerState(m)
 	if err == nil {
 		err = s.rewind(ctx, m)
-		// Do not retry a rewind that found the former log unusable. A failed copy of the state is cheap, and so is retried.
+		// If the rewind found the former log unusable, never retry it. A failure of copyFormerState does not set this flag,
+		// because copying is cheap to retry.
 		m.rewindFailed = isUnusable(err)
 	}
 
@@ -75,8 +76,9 @@ func isUnusable(err error) bool {
 	return errors.Is(err, errNoRewind) || errors.Is(err, auditstore.ErrDamaged) || errors.Is(err, errBadLeaves)
 }
 
-// errFormerFile classifies an error from reading a file of the former log. After an OS error, the next audit retries the rewind,
-// because auditing a large log from its first leaf takes days. After any other error, the rewind is abandoned.
+// errFormerFile classifies an error from reading a file of the former log. A transient OS error becomes errFormerUnreadable, and
+// the next audit retries the rewind, because auditing a large log from its first leaf takes days. Any other error becomes
+// errNoRewind.
 func errFormerFile(err error) error {
 	if isTransientOSError(err) {
 		return fmt.Errorf("%w: %w", errFormerUnreadable, err)

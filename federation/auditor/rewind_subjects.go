@@ -65,7 +65,7 @@ func (set subjectSet) Edit(k merkle.Key) (*merkle.Opening, *audit.SubjectState) 
 	return &s.opening, &s.note
 }
 
-// lostSubjects returns the subjects of the lost leaves. The lost leaves follow the shared prefix in the former log. The result
+// lostSubjects returns the subjects of the lost leaves, which are the former log's leaves after the shared prefix. The result
 // includes only the subjects that the callback selects, each in its initial, empty state.
 func lostSubjects(formerLeaves *os.File, shared merkle.Log, former auditstore.LogPosition, wanted func(merkle.Key) bool) (subjectSet, error) {
 	set := subjectSet{}

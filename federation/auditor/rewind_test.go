@@ -74,7 +74,6 @@ func TestLargeRewindRunsInSeveralPasses(t *testing.T) {
 	}
 }
 
-// If a leaf in the shared prefix is damaged locally, the rewind fetches it from the registry and continues.
 func TestStateRewindRefetchesCorruptLeafFromRegistry(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -196,7 +195,7 @@ func TestTransientRewindErrorOmitsRecoveryAdvice(t *testing.T) {
 	}
 }
 
-// An auditor of the whole zone keeps all countries' logs in one data directory.
+// An auditor of the whole zone keeps all countries' logs in one data directory, so the corrupt log may be another country's.
 func TestFormerLogIsFoundEvenIfAnotherIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

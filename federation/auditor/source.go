@@ -76,8 +76,8 @@ func (s source) adopt(ctx context.Context, m *mirror, c proof.Checkpoint) error 
 
 // compare returns an *audit.MisbehaviourError if c and the target contradict each other.
 func (s source) compare(ctx context.Context, m *mirror, c proof.Checkpoint) error {
-	// The consistency proof is built from the hashes (tiles) of the larger checkpoint's tree. Use the local copy if it holds that
-	// tree, because a node that has forked may no longer serve the tree.
+	// The consistency proof is built from the tiles of the larger checkpoint's tree. Use the local copy if it holds that tree,
+	// because a node that has forked may have dropped those tiles.
 	if max(c.Size, m.target.Size) == m.log.Size() {
 		return m.compareLocally(c)
 	}
@@ -129,9 +129,9 @@ func errNotServed(err error) error {
 		err)
 }
 
-// The method policies fetches all versions of the registry's policy. Some rules depend on the policy's settings, and a leaf holds
-// only the policy's hash. The result is nil if all versions are already known and the batch adds none. The result is also nil if
-// the request fails. A failed request is repeated for the next batch.
+// The method policies fetches all versions of the registry's policy, because some rules depend on its settings and a leaf holds
+// only its hash. It returns nil without a request if all versions are known and the batch adds none. It also returns nil if the
+// request fails, and the next batch then tries again.
 func (s source) policies(ctx context.Context, m *mirror, batch []merkle.Leaf) []proof.Entry {
 	_, complete := m.rules.Policies()
 	isPolicy := func(leaf merkle.Leaf) bool { return leaf.Type() == merkle.TypePolicy }

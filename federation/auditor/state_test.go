@@ -24,7 +24,7 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// damageLeaf changes the commitment of a stored leaf.
+// damageLeaf changes the last byte of a stored leaf, which is part of the leaf's commitment.
 func (f *fixture) damageLeaf(index int) {
 	leaves := rogue.Must(os.ReadFile(f.file(leavesFile)))
 	leaves[(index+1)*merkle.LeafSize-1]++
@@ -183,7 +183,7 @@ func (f *fixture) suspect() {
 	f.restart()
 }
 
-// A registry cannot escape a finding by going offline or by starting a new log while the auditor restarts.
+// A registry cannot hide a violation by going offline or by starting a new log while the auditor restarts.
 func TestSuspectedViolationIsConfirmedAfterRestart(t *testing.T) {
 	t.Parallel()
 	for _, newLog := range []bool{false, true} {
@@ -204,7 +204,7 @@ func TestSuspectedViolationIsConfirmedAfterRestart(t *testing.T) {
 	}
 }
 
-// Damage to the stored leaves, before or among the suspect ones, is reported as a local fault and produces no evidence.
+// A stored leaf is damaged while a suspicion is pending. The leaf lies before or among the leaves that seem to break a rule.
 func TestLocalDamageIsNotEvidenceOfViolation(t *testing.T) {
 	t.Parallel()
 	for _, damaged := range []int{100, tileWidth + 7} {

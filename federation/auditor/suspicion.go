@@ -32,12 +32,12 @@ type suspicion struct {
 	saved      bool
 }
 
-// id returns the value of auditstore.LogPosition.Purpose for a state that is being rebuilt to confirm s.
+// id returns a tag that identifies s. A state that is rebuilt to confirm s stores the tag in auditstore.LogPosition.Purpose.
 func (s *suspicion) id() [32]byte { return sha256.Sum256(s.evidence.Line()) }
 
-// The method accuse handles a violation within p, which is a prefix of the target. It raises a suspicion, and returns
-// errSuspected. If a suspicion is already pending, the violation confirms that suspicion, and the error is an
-// *audit.MisbehaviourError. The "rules" parameter is the checker that found the violation.
+// The method accuse handles a violation that the given checker has found within p, a prefix of the target. The first time, it
+// raises a suspicion, and returns errSuspected. If a suspicion is already pending, the violation confirms it, and the error is an
+// *audit.MisbehaviourError.
 func (m *mirror) accuse(broken violation, rules audit.Checker, p proof.Prefix) error {
 	if m.suspicion != nil {
 		return &audit.MisbehaviourError{Origin: m.target.Origin, Detail: broken.Error(), Evidence: m.suspicion.evidence}
@@ -129,7 +129,7 @@ func (m *mirror) confirm(ctx context.Context) error {
 	return nil
 }
 
-// checkLeaves returns errBadLeaves unless the stored leaves between index "from" and the end of p lead to p.Root.
+// checkLeaves returns errBadLeaves unless the stored leaves in [from, p.Size), appended to the earlier ones, produce p.Root.
 func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
 	log, err := m.openLog(from)
 	if err != nil {
@@ -147,7 +147,7 @@ func (m *mirror) checkLeaves(from int64, p proof.Prefix) error {
 }
 
 // settleSuspicions confirms or dismisses all pending suspicions about the registry's logs, including logs that have ended. A
-// registry must not escape a finding by going offline, or by starting a new log.
+// registry must not be able to hide a violation by going offline, or by starting a new log.
 func (a *Auditor) settleSuspicions(long context.Context) error {
 	origins, err := a.suspectedLogs()
 	if err != nil {
@@ -167,7 +167,7 @@ func (a *Auditor) settleSuspicions(long context.Context) error {
 	return nil
 }
 
-// suspectedLogs returns the origins of the registry's logs that have a suspicion, and no finding yet.
+// suspectedLogs returns the origins of the registry's logs that have a pending suspicion, and no evidence file yet.
 func (a *Auditor) suspectedLogs() (origins []string, _ error) {
 	for origin, m := range a.mirrors {
 		if m.suspicion != nil && m.failed == nil {

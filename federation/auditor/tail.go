@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// maxTailLeaves is more leaves than the state can lose in a crash. If the state lags the audited leaves by more than this, it is
-// still being rebuilt.
+// maxTailLeaves exceeds the number of leaves that the state can lose in a crash. A state that is further behind the audited
+// leaves is therefore still being rebuilt.
 const maxTailLeaves = 4 * batchLeaves
 
 // errBadTail means that the newest leaves, combined with the state's hashes, do not produce the audited root. Either the leaves

@@ -60,8 +60,8 @@ var memberName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,63}$`)
 // The method check validates the threshold, the names and the keys. The "test" argument says whether the board belongs to a test
 // network.
 func (b *Board) check(test bool) error {
-	// If half of the members were enough, two groups could sign two different zones. If all were needed, one lost key
-	// would make it impossible to sign again.
+	// The threshold must exceed half of the members, or two groups could sign two different zones. Outside a test network, it
+	// must not require all members, or one lost key would make it impossible to sign again.
 	n := len(b.Members)
 	majority := 2*b.Threshold > n && b.Threshold <= n
 	unanimous := b.Threshold == n

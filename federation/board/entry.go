@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file merges an operator's proposed entry (a CountryChangeRequest) into the country's published entry in the zone. The
-// proposed entry is incomplete, because the operator's commands cannot read the zone. It may also be outdated, if the board has
-// published other changes in the meantime.
+// This file merges an operator's CountryChangeRequest, called "the entry" here, into the country's published entry in the zone.
+// The operator's entry is incomplete, because the operator's commands cannot read the zone. It may also be outdated, if the board
+// has published other changes in the meantime.
 
 // CountryChangeRequest is a request from a country's operator to change the country's entry in the root zone. An omitted field
 // keeps its published value. The request's keys are added to the published keys. A published key is retired in only three cases:
@@ -156,9 +156,9 @@ func (e CountryChangeRequest) mergeLogs(versions []PublishedVersion) []federatio
 	return slices.DeleteFunc(logs, func(l federation.Log) bool { return slices.Contains(e.DropKeys, l.Key) })
 }
 
-// The method supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. Two conditions must hold.
-// First, the old key is not in PolicyLogKeys. Second, the zone listed the old key before it listed any of the policy's keys for
-// the same log. A key that the zone listed later is kept, because it is the next key of a rotation.
+// The method supersedes reports whether the keys in PolicyLogKeys replace an old, published log key. That is so if PolicyLogKeys
+// lacks the old key, and the zone listed the old key before any of the policy's keys for the same log. A key that the zone listed
+// later is kept, because it is the next key of a rotation.
 //
 // This check is needed because DropKeys can miss an old key. An earlier policy may have named no checkpoint keys, and so allowed
 // all of them.
@@ -233,8 +233,8 @@ func fieldsOf(c *federation.Country) (members [len(fieldNames)]string) {
 	return [...]string{c.Operator, c.Contact, strings.Join(c.Endpoints, " "), fmt.Sprint(c.Cosigner), fmt.Sprint(c.WitnessedBy)}
 }
 
-// unlistedKeys returns the log keys and accreditation keys that the merged country has but the entry omits. It skips log keys if
-// the entry lists none. It skips accreditation keys if the entry lists none, or if the policy is unverified.
+// unlistedKeys returns the log keys and accreditation keys that the merged country has but the entry omits. It skips either kind
+// of key if the entry lists none of that kind. It also skips accreditation keys if the policy is unverified.
 func (e CountryChangeRequest) unlistedKeys(merged federation.Country) (keys []string) {
 	for _, l := range merged.Logs {
 		if len(e.Logs) > 0 && !slices.Contains(e.Logs, l) {

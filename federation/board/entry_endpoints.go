@@ -182,8 +182,8 @@ func checkConfirmed(answers []endpointAnswer) (err error) {
 	return err
 }
 
-// acceptUnconfirmed handles a failure to confirm the log. It turns the failure into a warning if two conditions hold. The only
-// cause must be that the registry is unavailable, and some node must report that no restore is pending.
+// acceptUnconfirmed decides whether to continue although no leader has confirmed that the reported log is current. It only warns
+// if the registry is merely unavailable, and some node reports that no restore is pending. Otherwise it returns an error.
 func acceptUnconfirmed(env CountryRequestDependencies, answers []endpointAnswer, unconfirmed error) error {
 	ruledOut := false
 	for _, a := range answers {

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The timeline number is 0 until a registry is restored from a backup. After that, it is the new timeline's number.
+// The timeline number in a log's origin is 0 until the registry is restored, even if the first timeline has another number.
 func TestRegistryTimelineNumberIsZeroUntilRestore(t *testing.T) {
 	// Only a restored timeline begins at a position above 0. A restored log has its timeline number as the third part of its
 	// origin.
@@ -36,7 +36,7 @@ func TestRegistryTimelineNumberIsZeroUntilRestore(t *testing.T) {
 	}
 }
 
-// isGuarded reports whether other countries would refuse to connect to an endpoint, as they do for a private address.
+// Other countries refuse to connect to an endpoint that has a private address.
 func TestEndpointAtPrivateAddressIsDetected(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()

@@ -32,7 +32,7 @@ func (c *CountryRequestBuilder) AddKeys(ctx context.Context, entry *CountryChang
 	case c.voter.Policy != "":
 		timeline, err = addFounderKeys(ctx, c.env, entry, c.voter, own, c.answers)
 	case slices.ContainsFunc(c.answers, func(a endpointAnswer) bool { return a.listsAny(c.voter.Country, own) }):
-		// This operator took the country over earlier, so the nodes' configuration has no first policy.
+		// Without a first policy in the configuration, this operator must have taken the country over earlier.
 		entry.Code = c.voter.Country
 		timeline = latestTimeline(c.env, entry.Code, c.answers)
 		err = addPolicyKeys(ctx, c.env, entry, policyRoot{country: entry.Code, own: own}, timeline, c.answers)
@@ -110,16 +110,16 @@ func addSuccessorKeys(ctx context.Context, env CountryRequestDependencies, entry
 		return timeline, nil
 	}
 
-	// Do not name the key as a successor again, because that would let it replace the policy even after it is withdrawn.
+	// Do not make the key a Successor again. A Successor may replace the policy, even if the policy has withdrawn that key.
 	env.Say("the policy has the key %s already, so this entry is not a takeover. If you are taking the country over now, "+
 		"name the previous operator's keys with --drop-key", key)
 	err = addPolicyKeys(ctx, env, entry, root, timeline, answers)
 	return timeline, err
 }
 
-// hasTakenOver reports whether this operator has already taken over. The evidence is either the operator's host in an earlier
-// log's origin, or a policy that the operator has signed. Finding the operator's key in the policy is not enough, because the
-// previous operator may have listed that key as a spare.
+// hasTakenOver reports whether this operator has already taken the country over. It has if an earlier log's origin names its
+// host, or if it has signed a policy. Finding the operator's key in the policy is not enough, because the previous operator may
+// have listed that key as a spare.
 func hasTakenOver(ctx context.Context, env CountryRequestDependencies, root policyRoot, voter NodeConfig, who wire.Registry,
 	answers []endpointAnswer) bool {
 	isOwn := func(checkpoint string) bool { return strings.HasPrefix(checkpoint, voter.LogHost+"/") }

@@ -28,13 +28,13 @@ type acceptedPolicy struct {
 // policyRoot is the trust anchor for verifying a chain of signed policies. It comes from the operator's own files.
 type policyRoot struct {
 	country registry.Country
-	// The field "first" is nil after a takeover. The chain then starts at the first policy that the new operator signed.
+	// The field "first" is the registry's first policy. It is nil after a takeover, and the chain then starts at the first policy
+	// that the new operator signed.
 	first *registry.Policy
 	own   []jws.Multikey // the keys in the cluster's directory
 }
 
-// The method chain returns the start of the chain of policies. That is the first policy, which is trusted without verification.
-// After a takeover, the result is nil.
+// The method chain returns a chain with only the first policy, which is trusted without verification, or nil after a takeover.
 func (r policyRoot) chain() []acceptedPolicy {
 	if r.first == nil {
 		return nil

@@ -98,9 +98,9 @@ func PublishProposal(zoneDir federation.Dir, p *Proposal, onlineKey jws.Signer, 
 	return zoneDir.Write(slices.Concat([]federation.File{drafts.countries}, signed, onlineFiles)...)
 }
 
-// keepPublished protects the files that an interrupted PublishProposal has already written to d, because clients may have fetched them.
-// If such a file has the same signed content as the new file, keepPublished puts the old text into the "files" slice. The two
-// files need not have the same signers. If the signed content differs, the error's kind is Conflict.
+// keepPublished protects the files that an interrupted PublishProposal has already written to d, because clients may have fetched
+// them. If a written file has the same signed content as its new version, the written file replaces that version in the slice,
+// even if their signers differ. If the signed content differs, the error's kind is Conflict.
 func keepPublished(d federation.Dir, files []federation.File) error {
 	for i, f := range files {
 		old, err := federation.Read(context.Background(), d, f.Name)

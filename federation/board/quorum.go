@@ -39,7 +39,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
 		}
 
-		// A new witness needs time before it cosigns. Until then, the witnesses in the current zone must meet the quorum.
+		// A new witness needs time before it cosigns. Until then, the witnesses that stay from the current zone must meet the
+		// quorum.
 		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
 			continue // clients do not use this country yet, so no lookup can break
 		}
@@ -61,8 +62,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			"propose --need-witnesses %d", mostWitnesses, majority)
 	}
 
-	// This is only a warning, not a rule in Countries.Validate: published zones must stay valid, and an emergency can call for a
-	// lower quorum.
+	// A quorum below a majority of the auditors is only a warning, not an error in Countries.Validate: published zones must stay
+	// valid, and an emergency can call for a lower quorum.
 	majority := RecommendedAuditorQuorum(len(cs.Auditors))
 	if cs.Quorum.Auditors < majority {
 		s.add("WARNING: the quorum is only %d of %d auditors, so a forged proof needs no majority of them: "+
@@ -76,8 +77,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			len(cs.Auditors), majority)
 	}
 
-	// A new auditor also needs time before it cosigns. All countries share the auditors, so the delay matters if the current zone
-	// has any country in service.
+	// A new auditor also needs time before it cosigns. All countries share the auditors, so the delay can break lookups if any
+	// country in the current zone is active or leaving.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s
 	}

@@ -23,10 +23,9 @@ func (p *Proposal) Warnings(currentZone *federation.Zone) []string {
 	return lines
 }
 
-// accreditationWarnings returns a warning for each accreditation key that the proposal removes. Clients reject a country whose
-// policy still lists such a key, and a board that signs offline cannot check the policy. There is also a warning for each key
-// that is added together with a new log. The operator may have withdrawn that key earlier, and a restore may have lost the
-// withdrawal.
+// accreditationWarnings warns of each accreditation key that the proposal removes. Clients reject a country whose policy still
+// lists such a key, and a board that signs offline cannot check the policy. It also warns of each key that is added together with
+// a new log, because a restore may have brought back a key that the operator had withdrawn.
 func accreditationWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	if base == nil {
 		return nil

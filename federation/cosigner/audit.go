@@ -97,8 +97,8 @@ const (
 func (a *AuditRunner) nodes(urls string, transport http.RoundTripper) (nodes []*client.Client, err error) {
 	// Retry, because downloading a long log exceeds a node's per-second rate limit.
 	o := client.Options{Transport: transport, Timeout: a.env.Timeout, Retry: 1500 * time.Millisecond}
-	// Only an auditor that does not cosign may retry for longer. A cosigner must not block, because the node may be waiting for
-	// its cosignature.
+	// An auditor that cosigns must give up quickly, because the node may be waiting for its cosignature. Any other auditor may
+	// retry for longer.
 	if a.env.Cosigner == nil {
 		o.Retry = max(o.Retry, a.env.Retry)
 	}

@@ -14,8 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// An audit that fails because of the registry or its log causes only a warning. An error in the auditor's own files makes the
-// auditor unready.
+// An audit that fails because of the registry or its log causes only a warning.
 func TestAuditorIsUnreadyOnlyForLocalFileErrors(t *testing.T) {
 	for _, c := range []struct {
 		failure  error

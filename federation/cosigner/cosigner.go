@@ -83,8 +83,8 @@ func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, err
 		Describe: func(r *server.Addresses) { r.Key = w.Key() }}, nil
 }
 
-// recordLogs records that the witness cosigns the logs in the given trust file. The logs' directories must already exist.
-// recordLogs writes the marker file if any log belongs to a non-test country.
+// recordLogs makes the readiness checks and metrics cover the logs in the given trust file, whose directories must already exist.
+// If the server cosigns for a country that is not a test country, recordLogs also writes the marker file (Env.Marker).
 func (p *cosigning) recordLogs(trust *proof.Trust) {
 	p.watched.setLogs(trust)
 	if p.Cosigner != nil && slices.ContainsFunc(trust.Logs(), func(log proof.Log) bool { return !log.Country.UserAssigned() }) {

@@ -18,12 +18,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// An assignment returns the logs to cosign under the current zone, in the format of proof.ParseLogs. Its key argument is the
-// cosigner's public key. Any goroutines that it starts must run in the WaitGroup, and stop when ctx is done.
+// An assignment is a function that selects the logs which the cosigner with the given public key must cosign under the current
+// zone. Its result has the format of proof.ParseLogs. Any goroutines that it starts must run in the WaitGroup, and stop when ctx
+// is done.
 type assignment func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error)
 
-// The function witnessed is the assignment for a country's witness. It returns the logs of the countries that the witness cosigns
-// for.
+// The function witnessed is the assignment for a country's witness. It returns the logs of the countries that it witnesses.
 func witnessed(_ context.Context, _ *sync.WaitGroup, zone *federation.Follower, key string) ([]byte, error) {
 	return zone.Zone().Witnessed(key), nil
 }
@@ -175,8 +175,8 @@ func (z *zoneWitness) applyZone(ctx context.Context) error {
 
 const unusedKey = "the root zone has no log that this key is to cosign"
 
-// awaitsCountries reports whether the key belongs to the witness of the zone's only country in service. Such a witness has no
-// logs to cosign, which is not a misconfiguration.
+// awaitsCountries reports whether the key belongs to the witness of the zone's only active or leaving country. Such a witness has
+// no logs to cosign, which is not a misconfiguration.
 func awaitsCountries(cs federation.Countries, key string) bool {
 	serving := slices.DeleteFunc(slices.Clone(cs.Countries), func(c federation.Country) bool { return !c.Serves() })
 	return len(serving) == 1 && serving[0].Cosigner.Key == key

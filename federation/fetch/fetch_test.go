@@ -40,8 +40,7 @@ func TestDialerRefusesDNSRebindingToPrivateAddress(t *testing.T) {
 	d := newDialer()
 	allowed := errors.New("allowed; the test sends nothing")
 
-	// Abort every dial before it connects. If the guard refuses the address, return the guard's error. Otherwise return the
-	// sentinel error "allowed".
+	// Abort every dial before it connects, with the guard's error or, if the guard accepts the address, with "allowed".
 	guard := d.Control
 	d.Timeout = time.Minute
 

@@ -101,8 +101,7 @@ func Open(ctx context.Context, env Env) (_ *server.Parts, err error) {
 		}}, nil
 }
 
-// askEndpoints queries the registries for a zone that is newer than the one in Dir. The next call to keeper.sign installs that
-// zone.
+// askEndpoints queries the registries for a zone that is newer than the one in Dir. The next keeper.sign installs that zone.
 func (k *keeper) askEndpoints(ctx context.Context) {
 	k.asked = k.Now()
 	own, err := board.OpenPublishedZone(k.Dir, k.Root)

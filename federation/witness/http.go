@@ -20,8 +20,8 @@ import (
 // This file is the HTTP API of a witness (C2SP tlog-witness). A transparency log submits its signed checkpoints (size and root
 // hash), and the witness cosigns each one that extends the previous one. A log is identified by its name, called its origin.
 
-// The variable statuses maps error kinds to HTTP statuses. Status 409 has its own error type, wire.WitnessSize. A 409 response
-// tells the log which size the witness last cosigned.
+// The variable statuses maps error kinds to HTTP statuses. Status 409 is missing, because it has its own error type:
+// wire.WitnessSize, which tells the log the size that the witness last cosigned.
 var statuses = map[registry.Kind]int{
 	registry.Invalid:      http.StatusBadRequest,
 	registry.Forbidden:    http.StatusForbidden,

@@ -80,9 +80,9 @@ type logState struct {
 
 const checkpointFile = "checkpoint"
 
-// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Monitors read the stored
-// checkpoint. Without a refresh, they would mistake an idle log for a stale one. The witness does not store the checkpoint on
-// every request, because anybody could then cause disk writes by replaying a request.
+// refreshInterval is how often a checkpoint of unchanged size is stored again with a new cosignature. Without this refresh,
+// monitors that read the stored checkpoint would mistake an idle log for a stale one. Storing it on every request would let
+// anybody cause disk writes by replaying a request.
 const refreshInterval = 10 * time.Minute
 
 // Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
@@ -209,7 +209,7 @@ func (w *Witness) AddCheckpoint(ctx context.Context, request wire.AddCheckpoint)
 }
 
 // checkConsistency checks that c extends the last checkpoint. It runs the checks of C2SP tlog-witness, in that specification's
-// order. a.Old is the size of the last checkpoint, according to the log. a.ConsistencyProof leads from that size to c.
+// order. a.Old is the size at which the log believes it was last cosigned, and a.ConsistencyProof leads from that size to c.
 func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
@@ -229,8 +229,8 @@ func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
 }
 
-// The method replace stores the next checkpoint in place of the last one, unless a concurrent request has already replaced the
-// last one.
+// The method replace stores the next checkpoint, unless a concurrent request has already replaced the last one. It stores a
+// checkpoint of unchanged size only once per refreshInterval.
 func (l *logState) replace(last, next *proof.Checkpoint, now time.Time) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -131,7 +131,7 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 				t.Errorf("after a refusal the witness shows %q, want %q", shown, cosigned)
 			}
 
-			// Only a proved fork sets the metric. It must also leave evidence that an auditor accepts.
+			// Only a proved fork sets the fork metric, and its evidence must be valid for an auditor.
 			dir := rogue.Must(MakeLogDir(config.Data, r.Origin))
 			evidence := ""
 			for _, f := range rogue.Must(os.ReadDir(string(dir)))[1:] { // the first file is the checkpoint

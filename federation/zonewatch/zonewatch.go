@@ -56,8 +56,8 @@ func NewRefreshLogger(f *federation.Follower, log *slog.Logger) func(error) {
 	}
 }
 
-// ReadinessChecks returns two readiness checks: one for the zone's expiry, and then one for its sources. The Follower is nil if
-// the server follows no zone.
+// ReadinessChecks returns two readiness checks: first for the zone's expiry, then for its sources. Pass a nil Follower if the
+// server follows no zone.
 func ReadinessChecks(f *federation.Follower, now time.Time) readiness.CheckList {
 	var expiry, sources []string
 	if f != nil {

@@ -93,8 +93,7 @@ func TestClientParsesProblemAndPlainTextErrors(t *testing.T) {
 		err    error
 		status int
 		text   string
-		// The "kind" field is the error kind expected from a problem response. The "plain" field is the kind expected from a
-		// plain text response. Internal means that the error has no kind.
+		// The error kinds expected from a problem document and from plain text. Internal means that the error has no kind.
 		kind, plain registry.Kind
 	}{
 		{registry.Errorf(registry.Conflict, "held"), 409, "held", registry.Conflict, registry.Internal},

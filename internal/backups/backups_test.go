@@ -61,7 +61,8 @@ func sourceOf(content []byte, condition BackupHealth, failure error) BackupSourc
 	})
 }
 
-// sourceWith returns a fake server. Like a gate, the server announces the result in advance, except for the Condition field.
+// sourceWith returns a fake server. Like a gate, it announces the metadata before the content, but always with the condition
+// Good.
 func sourceWith(result BackupMetadata, copyTo func(io.Writer) error) BackupSource {
 	stream := BackupStream{Closer: io.NopCloser(nil), Expected: result, Copy: func(w io.Writer) (BackupMetadata, error) { return result, copyTo(w) }}
 	stream.Expected.Condition = Good

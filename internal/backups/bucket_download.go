@@ -39,8 +39,8 @@ func (d *download) Close() error {
 }
 
 // Read retries while the bucket is unavailable. However, a service returns the same errors for a corrupt object as for overload.
-// To tell the two causes apart, Read probes a substitute file (see File.WithSubstitutes). If the substitute is readable while
-// this file keeps failing, this file is probably corrupt, and Read gives up.
+// To tell the two causes apart, Read tries a substitute: another file that the restore could use instead (File.WithSubstitutes).
+// If the substitute is readable while this file keeps failing, this file is probably corrupt, and Read gives up.
 func (d *download) Read(p []byte) (int, error) {
 	if d.offset >= d.file.Size {
 		return 0, io.EOF

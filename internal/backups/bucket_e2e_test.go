@@ -124,7 +124,8 @@ func TestLargeBackupCanBeUploadedAndReadBack(t *testing.T) {
 				t.Errorf("uploads %v, %v, backups %v: expected none", left.Uploads, err, f.backups())
 			}
 
-			// A condition that is known only after the upload is still recorded, and a download survives broken connections.
+			// The backup turns out to be damaged only after its upload, and must still be listed as damaged. Its download must
+			// survive broken connections.
 			check(t, f.save(sourceOf(content, Damaged, nil)))
 			stored := f.backups()
 			if len(stored) != 1 || stored[0].Condition != Damaged {
@@ -133,7 +134,8 @@ func TestLargeBackupCanBeUploadedAndReadBack(t *testing.T) {
 			f.cutAfter.Store(20 << 20)
 			f.expectContent(stored[0], content)
 
-			// A backup is reported to the server only once it is in the bucket. A companion file expires with its backup.
+			// A backup is reported to the server only once it is in the bucket. The empty file that marks the earlier backup as
+			// damaged expires with that backup.
 			atReport := 0
 			from := sourceOf([]byte("rows"), Good, nil)
 			from.ReportStored = func() error {

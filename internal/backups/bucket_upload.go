@@ -17,8 +17,8 @@ import (
 const (
 	minPartSize = 8 << 20
 
-	// uploadWindow limits the bytes in flight, but always allows two parts, however large. Sending parts in parallel keeps a
-	// high-latency link busy.
+	// uploadWindow limits the bytes in flight, except that two parts are always allowed, however large. Sending parts in parallel
+	// keeps a high-latency link busy.
 	uploadWindow = 48 << 20
 )
 
@@ -164,8 +164,7 @@ func (u *upload) commit(name string) error {
 	return nil
 }
 
-// isStored reports whether the complete object exists in the bucket, even though the request to complete the upload has failed
-// with the given error.
+// isStored reports whether the object exists in the bucket, although the request to complete the upload has failed.
 func (u *upload) isStored(failure error) bool {
 	b := *u.bucket
 	if errors.Is(failure, registry.Unavailable) { // the retry period is already used up

@@ -12,7 +12,7 @@ import (
 )
 
 // This file names and lists a registry's change files. The server cannot decrypt the files, so their names carry everything that
-// a later run needs. Files are ordered by Raft index, never by the clock.
+// a later backup job needs. Files are ordered by Raft index, never by the clock.
 
 // Range is the range of Raft entries in a change file.
 type Range struct {

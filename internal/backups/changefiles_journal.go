@@ -35,7 +35,7 @@ type JournalOrigin struct {
 type JournalChangeFile struct {
 	File
 	JournalOrigin
-	Time     time.Time       // the time at which End was the journal's end
+	Time     time.Time       // the journal is backed up to this time
 	Whole    bool            // true if the file starts at the journal's first byte, and not at Previous
 	Previous JournalPosition // the end of the previous change file; zero if there is none
 	End      JournalPosition
@@ -44,7 +44,7 @@ type JournalChangeFile struct {
 }
 
 // journalChangeName matches the name of a JournalChangeFile. These names sort before a gate's backups. They do not match
-// journal-*, the pattern that scripts use to find the plain copies.
+// journal-*, the pattern that scripts use to find unencrypted copies of the journal.
 var journalChangeName = regexp.MustCompile(`^changes-journal-(\w+)-(whole|piece)-(.+)-(\d{8}T\d{6}Z)-(` + lastbackup.TimelineIDPattern +
 	`)-([0-9a-f-]+)\.journal(?:\.age)?$`)
 
@@ -91,9 +91,9 @@ func FilterJournalChangeFiles(changes []JournalChangeFile, keep func(JournalChan
 	return slices.DeleteFunc(slices.Clone(changes), func(p JournalChangeFile) bool { return !keep(p) })
 }
 
-// NewestFilePerJournalBranch returns the last change file on each branch of a journal. A journal branches when it is rolled back.
-// Old branches still matter, because the database may have been rolled back too. Later backups then lack the entries of the old
-// branch.
+// NewestFilePerJournalBranch returns the last change file on each branch of a journal. A new branch begins when the journal is
+// rolled back. An old branch still matters, because if the database was rolled back too, later backups lack that branch's
+// entries.
 func NewestFilePerJournalBranch(changes []JournalChangeFile) (newest []JournalChangeFile) {
 	covered := map[JournalPosition]bool{}
 	for _, p := range changes {

@@ -98,8 +98,8 @@ func (ch *RestoreSelector) probe(ctx context.Context, location string) error {
 	return err
 }
 
-// Open is like Input.Open, unless PlanRestore has selected the backup. For such a backup, it uses Input.OpenCatalogFile, which
-// has stricter checks than Input.Open.
+// Open opens a backup. If the backup is in the last RestorePlan, it uses Input.OpenCatalogFile, which has stricter checks.
+// Otherwise it uses Input.Open.
 func (ch *RestoreSelector) Open(ctx context.Context, location string) (*Reader, error) {
 	if i := slices.IndexFunc(ch.candidates, func(b Backup) bool { return b.Path() == location }); i >= 0 {
 		return ch.OpenCatalogFile(ctx, ch.candidates[i].File)
@@ -187,8 +187,7 @@ func (o PlanSummary) DescriptionLines() []string {
 }
 
 // SuggestOlderBackup takes the error for an unusable gate or connector backup, and adds advice on restoring an older backup.
-// Gates and connectors have no change files, so restoring an older backup always loses data. Only the operator may choose to do
-// so.
+// These servers have no change files for their data, so an older backup always loses data, and only the operator may choose it.
 func (ch *RestoreSelector) SuggestOlderBackup(err error) error {
 	lacksKey := errors.Is(err, ErrNoKey) || errors.Is(err, ErrWrongKey)
 	fileFailed := IsAccessError(err) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNotEncrypted) ||

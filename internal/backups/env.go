@@ -34,9 +34,8 @@ func Usagef(format string, args ...any) error {
 	return errtag.UsageError{Err: fmt.Errorf(format, args...)}
 }
 
-// WaitUntil sleeps until t, for at most two seconds, or until ctx is done. A command that finishes quickly calls WaitUntil, so
-// that the next command's file cannot be dated before this command's file. Files are dated in whole seconds, and a restore orders
-// them by date.
+// WaitUntil sleeps until t, for at most two seconds, or until ctx is done. Files are dated in whole seconds, and a restore orders
+// them by date. A command therefore waits until the date of its file, so that the next command's file cannot be dated earlier.
 func (e Env) WaitUntil(ctx context.Context, t time.Time) {
 	const limit = 2 * time.Second // limit the wait, because the clock may have been set back
 	timeutil.Sleep(ctx, min(t.Sub(e.Now()), limit))

@@ -19,8 +19,8 @@ const maxFailedRemovals = 20
 // only file names and cannot know whether the newest backup is corrupt.
 const minKeepBefore = 2
 
-// expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep, counting
-// back from the last complete backup. It also drops the removed backups from earlier.files.
+// expireBefore frees space before a backup, and returns the paths of the removed backups. It applies the current --keep as if the
+// last complete backup had just been made, but keeps at least minKeepBefore. It drops the removed backups from earlier.files.
 func (j job) expireBefore(ctx context.Context, earlier *series, expected BackupMetadata) []string {
 	own, _ := earlier.split(expected.Timeline)
 	last, found := lastComplete(own, expected.Index, j.Now())
@@ -163,8 +163,8 @@ func (j job) expireRegistryFiles(ctx context.Context, files []File, newest Backu
 	return removed
 }
 
-// oldestOwn returns a node's oldest backup that change files can build on, and the number of its good backups. The node is the
-// one that made the backup in the "newest" argument.
+// oldestOwn examines the backups of the node that made the newest backup. It returns the oldest one that change files can build
+// on, and the number of good ones.
 func oldestOwn(backups []Backup, newest Backup) (oldest Backup, good int) {
 	oldest = newest
 	for _, b := range slices.Backward(backups) {

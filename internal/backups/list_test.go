@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// NewestBackupPath picks the latest complete backup that is not dated in the future. Today is 5 January 2026. A file's name
-// contains the country, the node, the time and the timeline ID. That ID changes when a database is restored or recreated.
+// Today is 5 January 2026, and a backup dated later does not count. A file's name contains the country, the node, the time and
+// the timeline ID. That ID changes when a database is restored or recreated.
 func TestNewestGoodBackupIsSelected(t *testing.T) {
 	const base = "registry-xa-n2-20260102T000000Z-aaaaaaaaaaaa-5.backup" // each case has this file and one other
 	tests := []struct {

@@ -129,8 +129,8 @@ func FormatTimelines(timelines []Timeline) string {
 	return strings.Join(texts, "; ")
 }
 
-// chooseBackups sorts a registry's backups by Raft index, so that the order does not depend on a clock. It sorts other
-// servers' backups by time.
+// chooseBackups fills p.Backups with the timeline's backups that suit the target, newest first. A registry's backups are ordered
+// by Raft index, so that the order does not depend on a clock. Other servers' backups are ordered by time.
 func (p *RestorePlan) chooseBackups(all []Backup, target RestoreTarget) error {
 	own := slices.DeleteFunc(slices.Clone(all), func(b Backup) bool {
 		return b.Timeline != p.Timeline.ID || SeriesOwner(b.Series) != p.Timeline.Owner
@@ -189,8 +189,8 @@ func (p *RestorePlan) warnOfRollback() {
 	}
 }
 
-// SortBackupsByRaftIndex sorts p.Backups by descending Raft index. Call it again after setting a backup's Index, as a restore
-// does for a stale backup once it has read the backup's header.
+// SortBackupsByRaftIndex sorts p.Backups by descending Raft index. Call it again after setting a backup's Index. The name of a
+// Stale backup has no index, so a restore sets it from the backup's header.
 func (p *RestorePlan) SortBackupsByRaftIndex() {
 	slices.SortStableFunc(p.Backups, func(a, b Backup) int { return cmp.Compare(b.Index, a.Index) })
 }

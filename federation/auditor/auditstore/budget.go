@@ -17,8 +17,8 @@ const (
 	minMemTableBytes = 256 << 10
 	maxMemTableBytes = 16 << 20
 
-	// largeSubjects is the number of subjects at which a store needs larger memtables. A smaller store has at most 7 MB, so
-	// compacting it is cheap.
+	// largeSubjects is the number of subjects at which a store needs larger memtables. A smaller store holds at most 7 MB of
+	// data, so compacting it is cheap.
 	largeSubjects = 1 << 16
 
 	// memTables is how many memtables a store can hold: one being written, one being flushed, and one kept for reuse.
@@ -78,8 +78,8 @@ func (b *MemoryBudget) isResized(d *database, subjects int64) bool {
 	return b.extraFor(own) != own.extra
 }
 
-// extraFor returns the current limit for own.extra. Large stores get equal shares of the budget, but a store gets less while
-// other stores still hold more than their share. The caller holds b.mu.
+// extraFor returns how many bytes the given store's memtables may have beyond minMemTableBytes. Large stores split the spare
+// memory equally, but a store gets less while others still hold more than their share. The caller holds b.mu.
 func (b *MemoryBudget) extraFor(own *share) int64 {
 	if !own.large {
 		return 0

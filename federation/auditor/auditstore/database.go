@@ -81,7 +81,7 @@ func (d *database) openPebble() error {
 		return pebbledisk.WrapFileError(err)
 	}
 	lock, err := pebble.LockDirectory(d.dir, d.fs)
-	// An error without an errno means that this process still holds the lock, in closeAfterRecovery.
+	// An error without an errno means that this process holds the lock itself: closeAfterRecovery is still running.
 	if _, ofSystem := errors.AsType[syscall.Errno](err); err != nil && !ofSystem {
 		return fmt.Errorf("the auditor's state in %s still waits for a write that has failed: check the disk and its free space", d.dir)
 	}
@@ -130,7 +130,7 @@ func (d *database) options(lock *pebble.Lock) *pebble.Options {
 		DisableWAL:                  true, // the leaves file serves as the WAL
 		FormatMajorVersion:          pebble.FormatTableFormatV6,
 		MemTableStopWritesThreshold: memTables - 1,
-		// A threshold of 8 allows four sublevels. More sublevels would slow down reads, and fewer would cause more compactions.
+		// A threshold of 8 allows four sublevels in L0. More would slow down reads, and fewer would cause more compactions.
 		L0CompactionThreshold: 8,
 		L0StopWritesThreshold: 32,
 		Logger:                quietLogger{},

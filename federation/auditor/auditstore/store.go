@@ -192,7 +192,7 @@ func (s *Store) CopyTo(dir string) error {
 
 // DeleteState deletes the state. Open then creates an empty one.
 func (s *Store) DeleteState() error {
-	// It is safe to close the database only if no write is waiting for disk space.
+	// Flush first, because it is safe to close the database only if no write is waiting for disk space.
 	if err := s.db.flush(); err != nil && !errors.Is(err, ErrDamaged) {
 		return err
 	}

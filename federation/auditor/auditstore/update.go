@@ -55,8 +55,8 @@ func (u *Update) Edit(subject merkle.Key) (*merkle.Opening, *audit.SubjectState)
 	return &r.opening, &r.note
 }
 
-// ComputeMapRoot returns the map's root hash, including the edits so far. It fails if the stored bucket of an edited subject does
-// not match the map. The values that Edit has returned are therefore verified only once ComputeMapRoot succeeds.
+// ComputeMapRoot returns the map's root hash, including the edits so far. It also checks the stored bucket of each edited subject
+// against the map. Until that check succeeds, the values that Edit has returned may be corrupt.
 func (u *Update) ComputeMapRoot() (merkle.Hash, error) {
 	slices.SortFunc(u.edited, compareKeys)
 	u.edited = slices.Compact(u.edited)

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/keyfile"
 )
 
-// earlierFiles matches the start of each kind of replaceable output file. It covers the formats of all releases.
+// earlierFiles has a pattern for each kind of output file that a command may overwrite. The pattern matches the start of such a
+// file, as written by any release.
 var earlierFiles = map[OutputKind]*regexp.Regexp{
 	ResultsFile: regexp.MustCompile(`^\{"line":\d+,"id":` + // JSON
 		`|dcann_status"?\W"?dcann_(endpoints|strand)` + // CSV header

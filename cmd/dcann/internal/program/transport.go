@@ -44,8 +44,8 @@ func (n *Network) ReloadingTLSConfig() (func() *tls.Config, error) {
 	return watched.Value, nil
 }
 
-// CAFileWarningsFunc returns a function that warns if the --ca file has become unusable. Call CAFileWarningsFunc only after the
-// transports are created: until then, the file is not watched.
+// CAFileWarningsFunc returns a function that returns warnings if the --ca file has become unusable. Call CAFileWarningsFunc only
+// after the transports are created: until then, the file is not watched.
 func (n *Network) CAFileWarningsFunc() func() []string {
 	watched := n.tls
 	return func() []string { return watched.Warnings("ca") }

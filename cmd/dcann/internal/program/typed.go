@@ -225,7 +225,7 @@ func NormaliseFlagInput(flags *pflag.FlagSet) {
 		} else {
 			f.Value = value
 		}
-		// pflag's help omits these empty defaults only for its own types, so clear them for the wrapped value.
+		// pflag's help omits a default of "0s" or "[]" only if the value has one of pflag's own types. The wrapper does not.
 		if slices.Contains([]string{"0s", "[]"}, f.DefValue) {
 			f.DefValue = ""
 		}

@@ -22,8 +22,8 @@ type ZoneFlags struct {
 // AddTo adds --zone and --zone-root. Several commands may share one ZoneFlags.
 func (z *ZoneFlags) AddTo(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
 
-// The method set returns the flag set, and creates it if needed. A command can therefore read the flags' environment variables
-// without registering the flags.
+// The method set returns a flag set with --zone and --zone-root, and creates it on first use. The separate set lets a command
+// read the two flags' environment variables without registering the flags.
 func (z *ZoneFlags) set() *pflag.FlagSet {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)

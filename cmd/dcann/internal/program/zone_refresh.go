@@ -23,7 +23,7 @@ import (
 
 // sharedZone holds a run's latest zone refresh. It is safe for concurrent use.
 type sharedZone struct {
-	optional atomic.Bool // see AwaitZoneRefresh
+	optional atomic.Bool // set by AwaitZoneRefresh, to stop a failed refresh from being retried
 
 	mu     sync.Mutex
 	latest *zoneRefresh // nil before the first refresh
@@ -64,9 +64,9 @@ func (r *zoneRefresh) wait(ctx context.Context) error {
 // error.
 func (s *Session) StartZoneRefresh() { _, _ = s.beginZone() }
 
-// AwaitZoneRefresh waits for a refresh in progress to end, and ignores the result. Commands that write call this method, because
-// they need the zone only to verify their proof. The call also stops the refresh from retrying, so that a zone outage cannot
-// delay the removal of a stolen key.
+// AwaitZoneRefresh stops a running refresh from retrying, waits for it to end, and ignores its result. Commands that write to the
+// registry call it, because they need the zone only to verify the proof of the write. A zone outage must not delay a write such
+// as the removal of a stolen key.
 func (s *Session) AwaitZoneRefresh(ctx context.Context) error {
 	s.zone.optional.Store(true)
 

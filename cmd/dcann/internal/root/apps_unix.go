@@ -21,7 +21,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/settings"
 )
 
-// The applications' hooks for "dcann config" and "dcann backup show".
+// The parts of "dcann config" and "dcann backup show" that the applications provide.
 var (
 	applicationKinds    = []settings.Kind{gatecmd.Kind, webwalletcmd.WalletKind, attestorcmd.Kind, coalitioncmd.Kind, connectorcmd.Kind}
 	showGateBackup      = gatecmd.PrintBackupSummary

@@ -97,9 +97,9 @@ func (b BackupSettings) S3Options() s3.Options {
 // RollbackWarningPrefix starts the warning for a server whose data is older than its backups.
 const RollbackWarningPrefix = "the server will be held at its next start: "
 
-// CheckEncryptionConfigured returns an error if backups will fail for a server with this country and data directory. If the
-// server has never made a backup, the error is only a Warning, because there may be no backup timer yet. If the server has made a
-// backup, the error is not a Warning, because an existing timer may rely on unencrypted backups.
+// CheckEncryptionConfigured returns an error if backups of this server must be encrypted, but backup-recipients has no key. The
+// error is normally only a Warning, because there may be no backup timer yet. It is a real error if the server backs up to a
+// directory and has made a backup before, because an existing timer may rely on unencrypted backups.
 func (b BackupSettings) CheckEncryptionConfigured(country registry.Country, dataDir string) error {
 	switch {
 	case slices.ContainsFunc(b.Recipients, func(value string) bool { return !IsNoEncryptionValue(value) }):

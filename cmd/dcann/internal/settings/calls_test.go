@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Each call to the admin socket is logged with its outcome, but without its query, which may name a person.
+// The query must stay out of the server log, because it may name a person.
 func TestAdminSocketCallsAreLoggedWithoutQuery(t *testing.T) {
 	dir := testkit.SocketDir(t)
 	operator := adminrpc.Client{Server: "attestor", Address: "unix:" + filepath.Join(dir, "s")}

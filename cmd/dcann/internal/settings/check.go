@@ -108,10 +108,10 @@ func sameFile(a, b string) bool {
 	return os.SameFile(first, second)
 }
 
-// fitOf scores how well a file matches a kind of server. The main factor is how many of the file's settings the kind recognises.
-// The second factor is whether the file has one of Kind.IdentifyingSettings. The tie-breaker is how many of the settings have a
-// short environment variable (Kind.HasShortEnvName). Because of the tie-breaker, a file with the setting "http" matches a node
-// rather than a resolver.
+// fitOf scores how well a file matches a kind of server. Each setting that the kind recognises scores 100. The kind loses 50 if
+// the file has none of its identifying settings (Kind.OrgSetting, or else Kind.IdentifyingSettings). To break ties, a setting
+// scores only 99 if it lacks a short environment variable (Kind.HasShortEnvName). A file with only the setting "http" therefore
+// matches a node rather than a resolver.
 func fitOf(kind Kind, flags *pflag.FlagSet, values map[string]fileValue) (fit int) {
 	for name := range values {
 		switch f := flags.Lookup(name); {

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/errtag"
 )
 
-// A settings file must be exactly one YAML document. Without that rule, settings after a second "---" would be silently ignored.
+// If a file could hold several documents, settings after a second "---" would be silently ignored.
 func TestSettingsFileMustBeOneValidYAMLDocument(t *testing.T) {
 	t.Parallel()
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A trusted proxy may be a network or a single address. Spaces are trimmed, and an IPv4-mapped address counts as IPv4.
+// Spaces are trimmed, and an IPv4-mapped address counts as IPv4.
 func TestTrustedProxiesAcceptsNetworksAndSingleAddresses(t *testing.T) {
 	f := Flags{proxies: []string{"10.0.0.0/8", " 192.0.2.1", "::1", "::ffff:192.0.2.2"}}
 	networks, err := f.TrustedProxies()

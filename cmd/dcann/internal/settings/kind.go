@@ -48,8 +48,8 @@ type Kind struct {
 	HasShortEnvName func(setting string) bool
 
 	LogFormatFromOutput bool // --log-format defaults to --output
-	// Watchdog, if set, makes systemd wait for the server to start. After that, systemd restarts the server if the server sends
-	// no heartbeat for this long.
+	// Watchdog, if set, is how long the server may go without a heartbeat before systemd restarts it. Setting it also makes
+	// systemd wait until the server has started.
 	Watchdog       time.Duration
 	HasSecretsFile bool // the unit reads variables from a file beside the configuration
 	HasBackups     bool // the server has the backup settings
@@ -57,7 +57,7 @@ type Kind struct {
 	// StorePattern is a glob that matches the server's store: the file or directory that the server must not lose. The pattern is
 	// relative to the data directory. It is empty if the data directory holds only caches.
 	StorePattern string
-	// HasAcceptLossFlag is set if the role has the flag --accept-loss. Such a role detects a lost store itself, with
+	// HasAcceptLossFlag is set if the server has the flag --accept-loss. Such a server detects a lost store itself, with
 	// Settings.DescribePreviousRun.
 	HasAcceptLossFlag bool
 }

@@ -19,7 +19,7 @@ const socketFile = "admin.sock"
 
 // OrgSettings holds the settings that are specific to servers run by an organisation.
 type OrgSettings struct {
-	Setting          string // Kind.OrgSetting
+	Setting          string // the name of the setting that holds the organisation's ID (Kind.OrgSetting)
 	Contact, Monitor string
 	Registries       RegistrySettings
 	// Signer is set once the files have been read. It has a key ID only if the sign-key setting names one.

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/s3"
 )
 
-// Flag annotations for AnnotateFlags. Each marks a flag whose value can contain a path. The value's form is PATH for IsPath,
-// and [ID=]PATH for IsKey. With IsSocket, the value contains a path only if it has the form unix:PATH.
+// Flag annotations for AnnotateFlags. Each marks a flag whose value can contain a path. The value's form is PATH for IsPath, and
+// [ID=]PATH for IsKey. With IsSocket, the value contains a path only if it has the form unix:PATH.
 const (
 	IsPath   = "dcann_path"
 	IsSocket = "dcann_socket"
@@ -97,7 +97,8 @@ func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 			return path
 		}
 
-		// Later elements, such as a socket, may not exist yet, so only the data directory is checked by its whole path.
+		// Look only for the prefix, because the rest of the path, such as a socket, may not exist yet. The data directory is the
+		// exception: its whole path must exist.
 		literal := start
 		if f.Name == "data" {
 			literal = path

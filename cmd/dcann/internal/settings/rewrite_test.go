@@ -2,7 +2,6 @@ package settings
 
 import "testing"
 
-// ReplaceSetting rewrites one setting of a YAML file, and keeps the other settings, the comments and the line ends.
 func TestReplaceSettingPreservesRestOfFile(t *testing.T) {
 	t.Parallel()
 

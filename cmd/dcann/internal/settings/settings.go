@@ -32,7 +32,7 @@ type Settings struct {
 	ReadyFile string        `setting:"path" help:"file that receives the server's addresses as JSON after startup"`
 	Delay     time.Duration `flag:"shutdown-delay" min:"0s" max:"1h" never:"0s" help:"how long to keep serving at shutdown while /readyz fails, for load balancers"`
 
-	// The role may set these.
+	// The Role's methods may set the following fields.
 	Marker server.FirstStartMarker // see SetPreviousRunMarker
 	// Unit holds anything else that the systemd unit needs, such as writable directories. Role.Check sets it.
 	Unit     SystemdUnit

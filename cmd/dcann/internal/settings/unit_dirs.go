@@ -81,7 +81,8 @@ func PathsReadByServer(flags *pflag.FlagSet) (paths []string) {
 	return paths
 }
 
-// setUp returns the instruction for creating dir. An existing directory keeps its owner, unless it is the data directory.
+// setUp returns a shell command that creates dir, or only advice if dir is a system directory. The command changes the owner of
+// an existing directory only if that is the data directory.
 func (n HostRequirements) setUp(dir string) string {
 	word := text.ShellQuote(dir)
 	switch {

@@ -18,7 +18,7 @@ import (
 
 // ProofSummary describes what a verified bundle proves, both in structured fields and in sentences.
 type ProofSummary struct {
-	About  string    `json:"about"` // an identifier or a subject; the origin if there is neither
+	About  string    `json:"about"` // a record's ID or a subject of the map; if there is neither, the log's origin
 	Origin string    `json:"origin"`
 	Size   int64     `json:"size"`
 	AsOf   wire.Time `json:"asOf"`

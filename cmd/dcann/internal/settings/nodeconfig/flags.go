@@ -51,8 +51,8 @@ func (s *Settings) AddFlags(f *pflag.FlagSet) {
 	settings.AddFlagAlias(f, "listen", "http")
 }
 
-// zeroMeansDefault reports whether setting a numeric field to 0 selects a default. That is so if the field has a "default" tag,
-// or if its help text states a default and it has no "never" tag.
+// zeroMeansDefault reports whether setting a numeric field to 0 selects a default. A fixed default is given by the field's
+// "default" tag. A computed default is stated in the help text, and counts only if the field has no "never" tag.
 func zeroMeansDefault(field settingtag.Field) bool {
 	isComputed := field.HasDefaultInHelpText() && field.Tag.Get("never") == ""
 	return field.IsNumber() && (field.Tag.Get("default") != "" || isComputed)
