@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// catalogOf builds a catalog from words like "a3", which stands for a backup of the timeline aaaaaaaaaaaa on 3 January. A word
-// may end in a condition, such as ".empty", or in "+" for a change file.
+// catalogOf builds a catalog from space-separated words. The word "a3" stands for a backup of timeline aaaaaaaaaaaa on 3 January.
+// A suffix such as ".empty" sets the backup's health, and the suffix "+" makes the word stand for a change file.
 func catalogOf(words string) Catalog {
 	var files []File
 	for word := range strings.FieldsSeq(words) {

@@ -53,7 +53,8 @@ func (e postponedError) Unwrap() error { return e.error }
 // substitutes also fail, the caller should retry the original file with no substitutes set.
 func IsAbandonedRead(err error) bool { return errors.As(err, new(postponedError)) }
 
-// readSaved reads the stored bytes. It records read errors, because the age library would report them as corruption.
+// readSaved reads the file's stored bytes, before decryption. It records a read error in r.failure, because the age library would
+// report that error as corruption.
 func (r *Reader) readSaved(p []byte) (int, error) {
 	n, err := r.pipe.Read(p)
 	if err != nil && err != io.EOF {

@@ -134,8 +134,8 @@ func (n *retentionSimulation) backUp(m *machine, meanwhile func()) {
 	}
 }
 
-// mayExpire reports whether retention may remove file. A timeline's last good backup must normally stay. However, a wrong clock
-// can give later dates to earlier backups. The last good backup may be removed if at least --keep good backups have later dates.
+// mayExpire reports whether retention may remove file. Only a timeline's last good backup is protected. Even that backup may be
+// removed if at least --keep good backups have later dates, which happens when a wrong clock has dated older backups later.
 func (n *retentionSimulation) mayExpire(file string) bool {
 	later := 0
 	for other, timeline := range n.owners {
@@ -219,7 +219,6 @@ func TestBackupSuggestsRestoreIfServerIsEmpty(t *testing.T) {
 	}
 }
 
-// This server announces no timeline, so the command cannot tell which backups belong to it.
 func TestPruningIsSkippedIfTimelineIsUnknown(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir()}
 	m.mustBackUp(1)

@@ -77,12 +77,13 @@ type Backup struct {
 	Index     uint64    // a registry's last Raft index; 0 for other servers, and for a stale backup
 	Condition BackupHealth
 
-	// hasCompanion is true if Condition comes from a companion: an empty file with this file's name plus a suffix such as
-	// ".damaged". A companion corrects a name that was fixed before the upload (see commitUnderEarlyName).
+	// hasCompanion is true if Condition was read from a companion: an empty file with this file's name plus a suffix such as
+	// ".damaged". A large upload is named before its condition is known, so a companion may correct it (see
+	// commitUnderEarlyName).
 	hasCompanion bool
 }
 
-// isBehind reports whether b is dated after the earlier backup but has a lower Raft index, as happens after a rollback.
+// isBehind reports whether b is newer than the given backup but has a lower Raft index, as happens after a rollback.
 func (b Backup) isBehind(earlier Backup) bool {
 	return 0 < b.Index && b.Index < earlier.Index && b.Time.After(earlier.Time)
 }

@@ -116,10 +116,9 @@ func FindRollbackCandidates(fileNames []string, uptime *lastbackup.UptimeHistory
 	return found
 }
 
-// FindUnrecordedBackup looks for evidence that a connector was rolled back: a backup that is newer than the last one that the
-// connector has recorded. A connector stores the Unix time of that last backup in UptimePeriod.Position. The search covers
-// fileNames and uptime.RollbackEvidenceFile. It ignores backups that are dated in the future, and backups whose date is expected
-// (see uptime.IsExpectedBackupTime).
+// FindUnrecordedBackup looks for evidence that a connector's data was rolled back. A connector records the Unix time of its last
+// backup in UptimePeriod.Position, so a newer backup is such evidence. The search covers fileNames and the file named by
+// uptime.RollbackEvidenceFile. It skips backups that are dated in the future, or that uptime.IsExpectedBackupTime accepts.
 func FindUnrecordedBackup(fileNames []string, uptime *lastbackup.UptimeHistory) (_ Backup, found bool) {
 	last := uptime.LastPeriod()
 	for _, b := range slices.Backward(parseBackups(append(FilesFromNames(fileNames...), File{Name: uptime.RollbackEvidenceFile()}))) {

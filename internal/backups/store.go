@@ -13,10 +13,10 @@ import (
 // store is a directory or a bucket that holds backups. Files are created atomically. All methods are safe for concurrent use, and
 // fail rather than hang.
 type store interface {
-	// path returns the path or URL of a file, or that of the store for an empty name.
+	// path returns the path or URL of the named file. If name is empty, it returns the store's own path or URL.
 	path(name string) string
 
-	// list returns, in name order, the files whose names start with prefix and sort later than the "after" argument.
+	// list returns the files whose names start with prefix, sorted by name. It skips all names up to and including "after".
 	list(ctx context.Context, prefix, after string) ([]File, error)
 
 	// listOriginals is like list, but for a restore. It returns each file's first version, if the store keeps old versions.
@@ -25,7 +25,7 @@ type store interface {
 	open(ctx context.Context, f File) (io.ReadCloser, error)
 
 	// create starts a new file. A bucket must name a large file before the upload is complete, and uses earlyName for that. A
-	// directory writes to a temporary file whose name begins with kind. expected is the estimated size in bytes, or 0.
+	// directory writes to a temporary file, whose name begins with "kind". The estimated size in bytes, "expected", may be 0.
 	create(ctx context.Context, kind, earlyName string, expected int64) (draft, error)
 
 	// remove deletes a file. It returns nil if the file does not exist.

@@ -140,8 +140,7 @@ func (r *TestRestore) watchSpace(parent context.Context, dir string) (_ context.
 	}
 }
 
-// scratchPath returns the absolute path of r.Dir. It fails if that path overlaps the server's data directory, which is the "data"
-// argument.
+// scratchPath returns the absolute path of r.Dir. It fails if that path overlaps the server's data directory.
 func (r *TestRestore) scratchPath(data string) (string, error) {
 	if r.Dir == "" {
 		return "", errors.New("the value is empty: expected a scratch directory")

@@ -23,9 +23,8 @@ func newTestRestore(dir string) *TestRestore {
 	}
 }
 
-// runTestRestore runs a test restore in dir, with a fake restore that writes the file "copy". The fake returns the "problem"
-// argument as TestRestoreResult.Problem, and the "failure" argument as its error. Either may be nil. The "data" argument is the
-// server's data directory.
+// runTestRestore runs a test restore in dir, for a server whose data directory is "data". The restore is a fake that writes the
+// file "copy". It returns "problem" as TestRestoreResult.Problem, and "failure" as its error. Either may be nil.
 func runTestRestore(t *testing.T, dir, data string, problem, failure error) error {
 	return newTestRestore(dir).Run(t.Context(), data, func(_ context.Context, dir string) (TestRestoreResult, error) {
 		check(t, os.WriteFile(filepath.Join(dir, "copy"), nil, 0o600))

@@ -17,14 +17,13 @@ import (
 // This file implements the unattended test restore, which a timer runs. Nobody reads the output of such a restore, so the command
 // validates the result and records it in a metric.
 
-// The defaults of --max-age, for data backed up every minute and for data backed up nightly.
+// The defaults of --max-age: one for data that is backed up every minute, and one for data that is backed up nightly.
 const (
 	MaxIncrementalAge = time.Hour
 	MaxFullAge        = 30 * time.Hour
 )
 
-// unattendedDir is the subdirectory of --rehearse that an unattended test restore uses. Such a restore deletes nothing outside
-// it.
+// unattendedDir is the subdirectory of --rehearse in which an unattended test restore works. Nothing outside it is deleted.
 const unattendedDir = "dcann-unattended-rehearsal"
 
 // RecoveryPoint is the time up to which a restored copy contains one kind of a server's data.
@@ -120,8 +119,8 @@ func gaugeOf(value bool) int {
 	return 0
 }
 
-// WriteMetrics writes the outcome of the whole command to --metrics-file, and returns the error that it was given. It writes
-// nothing if the test restore was interrupted.
+// WriteMetrics writes the outcome of the whole command to --metrics-file, and returns restoreErr. It writes nothing if the test
+// restore was interrupted.
 func (r *TestRestore) WriteMetrics(ctx context.Context, serverName string, restoreErr error) error {
 	if r.MetricsFile == "" || !r.Unattended || ctx.Err() != nil {
 		return restoreErr

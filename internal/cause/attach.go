@@ -33,8 +33,8 @@ func (w *withCause) Unwrap() error      { return w.err }
 func (w *withCause) As(target any) bool { return ImplementErrorsAs(w.cause, target) }
 
 // ImplementErrorsAs implements the As method for an error type that stores a cause in a field. Pass that field as storedCause,
-// even if it is nil. Only this package's lookups, such as Of, find the stored cause. For errors.As with a target of any other
-// type, ImplementErrorsAs returns false.
+// even if it is nil. The stored cause is then visible to this package's functions, such as Of. It stays hidden from any errors.As
+// call that looks for another type.
 func ImplementErrorsAs(storedCause error, target any) bool {
 	switch target.(type) {
 	case *Cause, *remote:

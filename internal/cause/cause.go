@@ -84,7 +84,7 @@ func (c Cause) rank() int {
 	return len(table)
 }
 
-// Of returns the cause of err. The caller may pass a nil error.
+// Of returns the cause of err, or the zero Cause if err is nil or has no known cause.
 func Of(err error) Cause {
 	if err == nil {
 		return ""
@@ -109,8 +109,8 @@ type remote struct{ cause Cause }
 func (r remote) Error() string { return r.cause.Error() }
 func (r remote) Unwrap() error { return r.cause }
 
-// FromFormatArgs returns the most specific cause among the errors in a format's arguments, or nil. The result does not wrap those
-// errors. It records only the cause, and whether that cause came from FromRemoteCode.
+// FromFormatArgs returns the most specific cause among those arguments that are errors, or nil if there is none. The result does
+// not wrap those errors. It records only the cause, and whether that cause came from FromRemoteCode.
 func FromFormatArgs(args ...any) error {
 	var found Cause
 	var source error

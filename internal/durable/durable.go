@@ -122,8 +122,8 @@ func MakeDir(dir string, mode fs.FileMode) error {
 	return SyncDir(parent)
 }
 
-// SyncDir makes the names in dir durable. It does nothing where that is not possible: on Windows, on file
-// systems that do not support it, and in a directory that this process may not read.
+// SyncDir makes the entries of dir durable. It does nothing where that is not possible: on Windows, on file systems that do not
+// support it, and in a directory that this process may not read.
 func SyncDir(dir string) error {
 	if runtime.GOOS == "windows" {
 		return nil

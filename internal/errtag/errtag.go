@@ -13,8 +13,8 @@ import (
 // Tag identifies an error condition and holds its hint. It implements error, so that errors.Is(err, errtag.NoPassport) works.
 type Tag struct{ hint string }
 
-// New returns a tag. The hint is a format string for the subjects passed to Wrap. Write it in full sentences. If it includes a
-// command for the user to copy, put the command last, without a full stop.
+// New returns a tag. The hint is a format string, whose arguments are passed to Wrap. Write it in full sentences. If it includes
+// a command for the user to copy, put the command last, without a full stop.
 func New(hint string) *Tag { return &Tag{hint} }
 
 func (t *Tag) Error() string { return t.hint }
@@ -68,8 +68,8 @@ type Error struct {
 	Err      error
 }
 
-// Wrap attaches t to err. hintArgs are the hint's format arguments. A *registry.Error keeps its type, because callers may use a
-// type assertion.
+// Wrap attaches t to err. hintArgs are the hint's format arguments. If err is a *registry.Error, so is the result, because
+// callers may use a type assertion.
 func (t *Tag) Wrap(err error, hintArgs ...any) error {
 	marked := &Error{t, hintArgs, err}
 	if e, ok := err.(*registry.Error); ok {

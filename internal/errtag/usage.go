@@ -13,8 +13,8 @@ type UsageError struct{ Err error }
 func (e UsageError) Error() string { return e.Err.Error() }
 func (e UsageError) Unwrap() error { return e.Err }
 
-// Usage wraps err in a UsageError. It returns the failure of an external signer unchanged, because that is not the user's
-// mistake.
+// Usage wraps err in a UsageError. If err comes from an external signer, such as an ssh-agent, Usage returns it unchanged,
+// because that failure is not the user's mistake.
 func Usage(err error) error {
 	if errors.Is(err, jws.ErrExternalSigner) {
 		return err

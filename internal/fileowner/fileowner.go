@@ -72,8 +72,8 @@ func TryCopyOwnership(file *os.File, sourceFile fs.FileInfo) bool {
 	return err == nil && idsOf(info).gid == want.gid
 }
 
-// CanUseDir reports whether this user can see dir or could create it. If the user lacks permission to look at dir, the result is
-// true only if the user owns an ancestor of dir, because dir may then hold the user's files.
+// CanUseDir reports whether dir exists or this user could create it. The user may lack the permission to find that out. In that
+// case the result is true if the user owns an ancestor of dir, because dir may then hold the user's files.
 func CanUseDir(dir string) bool {
 	hidden := false
 	for path := dir; ; path = filepath.Dir(path) {

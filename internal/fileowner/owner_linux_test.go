@@ -111,13 +111,13 @@ func TestServiceUserCanStartAfterRootUsedDirectory(t *testing.T) {
 	must(t, asService(start))
 	must(t, errors.Join(os.WriteFile(old, nil, 0o600), os.Chtimes(old, time.Time{}, time.Now().Add(-time.Hour))))
 
-	// Root locks the directory, and creates a file and two links to a file outside it.
+	// Root locks the directory. It creates a file there, and a symlink and a hard link to a file outside the directory.
 	lock, err := httpservice.LockDir(dir, quiet)
 	must(t, err)
 	must(t, errors.Join(os.Mkdir(filepath.Dir(made), 0o700), os.WriteFile(made, nil, 0o600), os.WriteFile(elsewhere, nil, 0o600),
 		os.Symlink(elsewhere, filepath.Join(dir, "soft")), os.Link(elsewhere, filepath.Join(dir, "hard"))))
 
-	// The service would get the same error if root's process were killed at this point.
+	// While root holds the lock, the service cannot start. It would get the same error if root's process had been killed here.
 	if err := asService(start); err == nil || !strings.Contains(err.Error(), "chown -R nobody: "+dir) {
 		t.Errorf("while root has the directory: got %v, want an error that suggests chown", err)
 	}

@@ -1,5 +1,5 @@
-// Package formatversion refuses data that a newer release wrote. The error must not call such data damaged, or the user
-// might delete it.
+// Package formatversion rejects data that was written in the format of a newer release. The error must not describe such data as
+// damaged, or the user might delete it.
 package formatversion
 
 import (

@@ -16,7 +16,8 @@ func ValidRelativePath(name string) bool {
 	return filepath.IsLocal(name) // on Windows, this also refuses devices such as NUL
 }
 
-// validOnWindows refuses the characters that Windows reserves, and the final dots and spaces that it would drop.
+// validOnWindows reports whether Windows can store name unchanged. It returns false for a reserved character, and for a path
+// element that ends in a dot or a space, which Windows would drop.
 func validOnWindows(name string) bool {
 	for part := range strings.SplitSeq(name, "/") {
 		if strings.ContainsAny(part, `<>:"|?*\`) || strings.TrimRight(part, ". ") != part {

@@ -49,8 +49,8 @@ func MarkRequestFailed(r *http.Request, err error) {
 	}
 }
 
-// MarkRequestPending records that an admin request was waiting for an event, and ended before the event happened. The client will
-// repeat the request.
+// MarkRequestPending makes the server log an admin request as "waiting", rather than as failed. Call it if the request ended
+// before the event that it was waiting for, so that the client will repeat it.
 func MarkRequestPending(r *http.Request) {
 	if c, ok := r.Context().Value(callKey{}).(*call); ok {
 		c.waiting = true
@@ -112,8 +112,8 @@ type callLog struct {
 	next http.Handler
 	log  *slog.Logger
 
-	// This limiter applies to the log lines for unauthorised requests. Without it, any local user could flood the log with such
-	// requests, and push out the lines about the operator's requests.
+	// strangers limits the rate of log lines about unauthorised requests. Without it, any local user could flood the log with
+	// such requests, and push out the lines about the operator's requests.
 	strangers requestlog.LogRateLimiter
 }
 

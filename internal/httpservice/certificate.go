@@ -23,7 +23,6 @@ type ReloadingCertificate struct {
 	refused           atomic.Bool            // the last attempt has failed
 }
 
-// keyPair is a loaded key pair with its parsed chain.
 type keyPair struct {
 	tls.Certificate
 	chain []*x509.Certificate // see usedChain
@@ -86,8 +85,8 @@ func (c *ReloadingCertificate) ReloadWarning() string {
 
 // ValidityWarning returns a warning if a certificate in the chain is not valid or expires soon, and otherwise "". c may be nil.
 //
-// Even an expired certificate causes only a warning, because a reverse proxy may still accept it. Also, the servers behind the
-// proxy may share the certificate, so an error would affect all of those servers at once.
+// Even an expired certificate causes only a warning, and does not make the server unready. A reverse proxy may still accept the
+// certificate. Also, the servers behind the proxy may share one certificate, and would all become unready at once.
 func (c *ReloadingCertificate) ValidityWarning() string {
 	if c == nil {
 		return ""
@@ -114,7 +113,7 @@ func (c *ReloadingCertificate) ExpiryTime() time.Time { return chainExpiry(c.cur
 // file fails every attempt in the same way.
 type CertReloadLogger struct{ last, lastWarning string }
 
-// LogResult logs the result of a reload attempt. The attrs arguments are log attributes that describe the loaded certificate.
+// LogResult logs the result of a reload attempt. attrs are log attributes that describe the loaded certificate.
 func (l *CertReloadLogger) LogResult(log *slog.Logger, nameInLog string, changed bool, err error, attrs ...any) {
 	text := ""
 	if err != nil {

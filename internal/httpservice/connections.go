@@ -45,7 +45,6 @@ type tcpConn interface {
 	CloseWrite() error
 }
 
-// connection is a connection of the public listener.
 type connection struct {
 	tcpConn
 
@@ -82,8 +81,8 @@ func (c *LimitedListener) Accept() (net.Conn, error) {
 	}
 }
 
-// admit adds conn and returns its wrapper, n. If there is no room, n is nil. The "away" result is the connection that was evicted
-// to make room, if any. The caller must close that connection.
+// admit registers conn and returns its wrapper, or nil if there is no room. If admit had to evict an idle connection to make
+// room, it returns that connection as "away", and the caller must close it.
 func (c *LimitedListener) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
@@ -127,8 +126,8 @@ func origins(addr netip.Addr) []netip.Prefix {
 	return []netip.Prefix{from.Address}
 }
 
-// crowdFor returns nil if there is room for n. Otherwise it returns the connections that have filled a limit: those from n's
-// address, those from its /48, or all. One of them must be evicted to admit n. The caller must hold c.mu.
+// crowdFor returns nil if n fits within all connection limits. Otherwise it returns the group of connections that is full: those
+// from n's address, those from n's /48, or all connections. One of them must be evicted to admit n. The caller must hold c.mu.
 func (c *LimitedListener) crowdFor(n *connection) map[*connection]struct{} {
 	share := c.share
 	for _, group := range n.from {
@@ -157,7 +156,7 @@ func (c *LimitedListener) remove(n *connection) {
 // connections. Because map iteration order is random, a sample still finds one of the oldest connections, even among thousands.
 const enoughWaiting = 64
 
-// longestWaiting returns the connection that has waited longest for a request, or nil if none is waiting.
+// longestWaiting samples the idle connections, and returns the one that has been idle longest. It returns nil if none is idle.
 func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 	looked := 0
 	for n := range all {

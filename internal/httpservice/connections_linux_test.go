@@ -70,8 +70,8 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		connect(t, c, "127.0.0.4", "/")
 	}
 
-	// 1 + 4 + 4 connections are open. The fifth connection from 127.0.0.3 was refused, since its first four were busy. The last
-	// four from 127.0.0.4 evicted idle connections from the same address.
+	// Nine connections are open: one from 127.0.0.2, and four from each of the other addresses. The fifth from 127.0.0.3 was
+	// refused, since its first four were busy. The last four from 127.0.0.4 evicted idle connections from the same address.
 	if open, evicted, refused := c.ConnectionCounts(); open != 9 || evicted != 4 || refused != 1 {
 		t.Errorf("%d are open, %d gave way, %d were refused, want 9, 4 and 1", open, evicted, refused)
 	}

@@ -10,7 +10,7 @@ import (
 // crash.
 type HandlerTracker struct {
 	running sync.RWMutex // each handler holds a read lock while it runs
-	over    bool         // guarded by the "running" lock
+	over    bool         // set by Shutdown; guarded by the "running" lock
 }
 
 // Run calls the "handle" callback and returns true. After Shutdown, Run skips the callback and returns false.

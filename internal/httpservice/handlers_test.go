@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// Shutdown waits for running handlers, and rejects those that start afterwards.
 func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h HandlerTracker

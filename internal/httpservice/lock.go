@@ -24,8 +24,7 @@ type DirLock struct {
 	killed   bool // the previous process exited without releasing the lock
 }
 
-// The constant running is the suffix that follows the process ID in the lock file while the lock is held. Release removes the
-// suffix.
+// While the lock is held, the lock file contains the process ID followed by this suffix. Release removes the suffix.
 const running = " running"
 
 // LockDir creates dir if needed and locks it. The error's kind is Unavailable if another process has locked the directory, and

@@ -134,7 +134,7 @@ func TestListenAdminRejectsWorldWritableDirectory(t *testing.T) {
 	l.Close()
 }
 
-// A second node must not take over a running node's admin socket. But the second node replaces a socket whose process has exited.
+// A second node must not take over a running node's admin socket, but must replace a socket whose process has exited.
 func TestListenAdminReplacesOnlyStaleSocket(t *testing.T) {
 	t.Parallel()
 	dir := testkit.SocketDir(t)

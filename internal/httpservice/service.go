@@ -42,8 +42,8 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool `help:"apply the per-address rate limits to loopback clients too"`
 
-	// Public gives the service a node's limits on connections and concurrent HTTP/2 requests, instead of much lower ones. The
-	// handler must then bound its own memory.
+	// Public selects the high limits on connections and concurrent HTTP/2 requests that a node uses. The handler must then bound
+	// its own memory. Without Public, the limits are much lower.
 	Public bool
 
 	Grace time.Duration `flag:"shutdown-grace" min:"0s" max:"1h" help:"how long to wait for in-flight requests at shutdown"`

@@ -53,8 +53,8 @@ func ClosestMatches(userInput string, choices []string) (matches []string) {
 		return nil
 	}
 
-	// Each match has a rank, and the lowest rank wins. These constants are the ranks of a prefix match and a substring match. A
-	// match with typos has a rank of 2 per typo.
+	// Each match gets a rank, and the lowest rank wins. A prefix match has rank 3, a substring match has rank 5, and a match with
+	// typos has twice the number of typos as its rank.
 	const begins, contains = 3, 5
 	best := 7
 	for _, v := range choices {

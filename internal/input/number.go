@@ -58,7 +58,7 @@ func NormaliseDays(userInput string) string {
 
 	n, err := strconv.Atoi(m[1])
 	if err != nil {
-		n = 1 // as in 4/week
+		n = 1 // the period has no number, like "week" in the frequency 4/week
 	}
 	if strings.HasPrefix(m[2], "w") {
 		n *= 7

@@ -16,7 +16,6 @@ import (
 	"golang.org/x/text/encoding/unicode/utf32"
 )
 
-// Text in any supported encoding is read as UTF-8, with \n line endings and no trailing spaces.
 func TestReaderNormalisesEncodingsAndLineEndings(t *testing.T) {
 	t.Parallel()
 	want := strings.Repeat("name;price\n\nRené’s café;3 €\n", 300) // longer than the buffers

@@ -77,7 +77,8 @@ func (v Vocabulary) nearest(word string, all []string) []string {
 	return names
 }
 
-// find returns the name of the term whose name or label matches word. If there is no match, it returns the names of all terms.
+// find returns the name of the term whose name or label matches word. If there is no match, name is empty, and "all" lists the
+// names of all terms.
 func (v Vocabulary) find(word string) (name string, all []string) {
 	word = fold(word)
 	for _, term := range v.Terms() {

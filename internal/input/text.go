@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// largeFile is the size in bytes up to which a file is always read, even if it clearly exceeds the caller's limit. The
-	// content may yield a more helpful error than "too long".
+	// largeFile is the size in bytes up to which ReadFile reads a file even though its size shows that it exceeds the caller's
+	// limit. The content may yield a more helpful error than "too long".
 	largeFile = 16 << 20
 
 	// maxSavedPerByte is the largest ratio of a file's size to its decoded size. In UTF-16, the four bytes of CR LF decode to one

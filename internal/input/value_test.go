@@ -28,7 +28,6 @@ func expectParsed[T any](t *testing.T, parse func(string) (T, error), cases map[
 	}
 }
 
-// infallible adapts a function that cannot fail to the signature that expectParsed needs.
 func infallible(clean func(string) string) func(string) (string, error) {
 	return func(typed string) (string, error) { return clean(typed), nil }
 }
@@ -121,7 +120,7 @@ func TestCountryCodeIsNormalisedAndValidated(t *testing.T) {
 		"xxx":     "!two",
 	})
 
-	// SuspiciousCountryWarning warns about an unassigned code, unless ISO reserves it for users, like xz.
+	// SuspiciousCountryWarning warns about an unassigned code, except for those that ISO leaves to users, such as xz.
 	expectParsed(t, infallible(func(code string) string { return SuspiciousCountryWarning(registry.Country(code)) }), map[string]string{
 		"uk": "uk is not the code of a country in ISO 3166-1: did you mean gb?",
 		"el": "el is not the code of a country in ISO 3166-1: did you mean gr?",

@@ -24,7 +24,7 @@ type agentQueue struct {
 
 	mu       sync.Mutex
 	admitted int // calls that hold a slot or are waiting for one
-	// The time of the agent's last signature, or of the last call that found the queue empty, whichever is later.
+	// moved is when the agent last returned a signature, or when a call last found the queue empty, whichever is later.
 	moved    time.Time
 	interval time.Duration // the average time for one signature
 }
@@ -72,9 +72,9 @@ func (q *agentQueue) do(timeout time.Duration, sign func(context.Context) ([]byt
 	}
 }
 
-// admit adds a call to the queue, unless the call would have to wait for more than two fifths of timeout. This limit leaves
-// another two fifths for the signature itself, and one fifth as a margin. If the agent has stalled, calls are not rejected as
-// busy: they are admitted, and then time out.
+// admit adds a call to the queue, unless its expected wait exceeds two fifths of timeout. That leaves two fifths for the
+// signature itself, and one fifth as a margin. If the agent has signed nothing for a whole timeout, it is stalled rather than
+// busy. The call is then admitted, and times out.
 func (q *agentQueue) admit(timeout time.Duration) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -44,7 +44,6 @@ func (a *slowAgent) drain() {
 	a.work.Wait()
 }
 
-// The type outcomes counts the results of calls.
 type outcomes struct{ signed, busy, failed atomic.Int64 }
 
 // The function load starts calls at intervals of "pause", for the duration given by "length". It then waits for all calls to end.

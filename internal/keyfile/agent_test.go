@@ -105,7 +105,7 @@ func TestAgentSignsWithBothAlgorithms(t *testing.T) {
 		f.serve(f.loadedAgent())
 
 		input := make([]byte, maxAgentInput)
-		// Sign many times, so that the test covers P-256 signatures with a high S value, which only half of them have.
+		// Sign many times, because only half of all P-256 signatures have a high S value, and the test must cover that case.
 		for range 2 * maxAgentCalls {
 			signature, err := f.key.Private.Sign(input)
 			f.check(err)

@@ -36,7 +36,6 @@ func block(kind string, der []byte) string {
 
 func asJWK(key any) string { return string(must(json.Marshal(must(jwx.Import[jwx.Key](key))))) }
 
-// newKeys returns an Ed25519 key and a P-256 key.
 func newKeys() []crypto.Signer {
 	_, ed, _ := ed25519.GenerateKey(rand.Reader)
 	return []crypto.Signer{ed, must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))}

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// KeyFile is a key file that has been read.
+// KeyFile holds the content of a key file, and the key that was parsed from it.
 type KeyFile struct {
 	keyfile.Key
 	Path      string
@@ -110,8 +110,8 @@ func (ring *Keyring) ReadPrivateKey(path string) (jws.PrivateKey, error) {
 	return *k.Private, nil
 }
 
-// UseServerAgentTimeout sets the ssh-agent timeout to the short keyfile.ServerTimeout, for all keys that are read afterwards.
-// Servers call it.
+// UseServerAgentTimeout makes all ssh-agent keys that are read afterwards sign with the short keyfile.ServerTimeout, in place of
+// keyfile.CommandTimeout. Servers call it.
 func (ring *Keyring) UseServerAgentTimeout() { ring.unattended = true }
 
 // AgentKeys returns the ssh-agent keys that ReadPrivateKey has read since UseServerAgentTimeout was called.

@@ -4,5 +4,5 @@ package keyring
 
 import "io/fs"
 
-// othersHaveAccess is false: on these systems, a file's mode does not say who may read it.
+// othersHaveAccess always returns false, because on these systems a file's mode does not say who may read the file.
 func othersHaveAccess(fs.FileInfo) bool { return false }

@@ -125,8 +125,8 @@ func parseHop(s string) (netip.Addr, bool) {
 	return netip.Addr{}, false
 }
 
-// forItself reports whether a local program sent r on its own behalf. It returns false if the sender is a proxy, or a browser
-// that runs a web page. The caller has already checked that r comes from a loopback address.
+// forItself reports whether a request from a loopback address was sent by a local program on its own behalf. It returns false if
+// the sender is a proxy, or a browser that runs a web page.
 func forItself(r *http.Request) bool { return !IsFromWebPage(r) && !throughProxy(r) }
 
 // throughProxy reports whether a request to a loopback address seems to come through a proxy.

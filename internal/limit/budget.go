@@ -23,7 +23,7 @@ const UnlimitedTotal = math.MaxInt64 / 2
 type ResourceBudget struct {
 	Total, Share int64
 
-	// MaxSmall is the largest Reservation that may use the whole Total. A larger one must leave a quarter of Total free.
+	// A Reservation of up to MaxSmall units may use the last free units. A larger one must leave a quarter of Total free.
 	MaxSmall int
 
 	// Refuse builds the error of the given kind for a rejected request. It may be called under a lock, so it must not block.
@@ -58,7 +58,7 @@ func (b *ResourceBudget) takeOf(total int64, from ClientSource, n int64) error {
 		b.add(from, n)
 		return nil
 	}
-	// The client's address held nothing before this request, so report a lack of capacity and not an exceeded quota.
+	// The client holds nothing else, so it is not at fault. Report a lack of capacity, rather than an exceeded quota.
 	if address == n {
 		return b.refuse(n, registry.Unavailable)
 	}

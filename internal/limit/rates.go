@@ -50,7 +50,7 @@ func (r *RateLimiter) Refund(client ClientSource, tokens float64, now time.Time)
 	}
 }
 
-// ClientsAtLimit returns the addresses and IPv6 sites that are at their limit, sorted.
+// ClientsAtLimit returns the addresses and IPv6 sites that have used up most of their tokens (see exhausted), sorted.
 func (r *RateLimiter) ClientsAtLimit(now time.Time) (clients []netip.Prefix) {
 	if r == nil {
 		return nil
@@ -86,7 +86,7 @@ type bucketShard[K comparable] struct {
 type bucket struct {
 	tokens  float64
 	at      time.Time
-	dropped int // see AllowLogLine
+	dropped int // log lines that AllowLogLine has suppressed since it last allowed one
 }
 
 // NewTokenBuckets returns a set of buckets that start full.

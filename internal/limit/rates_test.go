@@ -9,7 +9,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Each address has a token bucket. Take returns 0 if it took the tokens, and otherwise how long to wait for them.
 func TestBucketsEnforceRateAndBurst(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)

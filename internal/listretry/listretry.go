@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// An outage is forgotten when there has been no failure for the length of the retry window plus forgetAfter.
+// An outage is forgotten once its latest failure is older than the length of the retry window plus forgetAfter.
 const forgetAfter = time.Minute
 
-// UnknownWait is a special value for the retryAfter argument of OutageTracker.RecordFailure. It means that a resolver may keep
-// returning a cached failure, and has not said for how long.
+// UnknownWait is a special value for the retryAfter argument of OutageTracker.RecordFailure. Pass it if the failure came from a
+// resolver that may have cached the failure, and has not said for how long.
 const UnknownWait time.Duration = -1
 
 // OutageTracker tracks the outages of servers, and of single items on them. It is safe for concurrent use.
@@ -71,11 +71,11 @@ func (w *OutageTracker) AbandonedServers() (servers []string) {
 	return servers
 }
 
-// allows reports whether an outage's retry window has time for another attempt.
+// allows reports whether the caller may try again during the outage o, after the given wait.
 //
-// The last attempt may come after the window has ended, because a resolver caches a failure for up to a quarter of the outage's
-// duration, in whole seconds. If the server recovers near the end of the window, attempts within the window may all get the
-// cached failure.
+// The last attempt may come a little after the retry window has ended. A resolver caches a failure for up to a quarter of the
+// outage's duration, in whole seconds. If the server recovers near the end of the window, every attempt inside the window might
+// get that cached failure.
 func (w *OutageTracker) allows(o outage, wait time.Duration) bool {
 	left := w.retry - time.Since(o.first)
 	grace := w.retry/4 + 2*time.Second

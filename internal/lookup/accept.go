@@ -85,8 +85,8 @@ func qualityOf(value string) float64 {
 
 // The method specificity ranks how closely w matches a media type, from 0 (no match) to 4 (exact match).
 //
-// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. But an element
-// with parameters and quality 0 does not match the plain type, because it rejects only the variant with those parameters.
+// The registry's media types have no parameters. An element such as "application/did;profile=x" still matches the plain type,
+// with a lower rank. With "q=0" added, it does not match, because the client then rejects only the variant with that profile.
 func (w *acceptElement) specificity(mediaType string) int {
 	major, _, _ := strings.Cut(mediaType, "/")
 	switch {

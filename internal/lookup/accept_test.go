@@ -51,7 +51,7 @@ func TestNegotiatePicksPreferredMediaType(t *testing.T) {
 			t.Errorf("Accept %q: got representation %d (ok %v), want %d", header, got, ok, want)
 		}
 
-		// The fast path may decline to decide, but must never disagree.
+		// quickAccept may decline to choose, but a choice that it makes must equal that of negotiate.
 		if quick, sure := quickAccept([]string{header}); sure && quick != got {
 			t.Errorf("Accept %q: quickAccept = %d, negotiate = %d, want the same", header, quick, got)
 		}
@@ -62,7 +62,6 @@ func TestNegotiatePicksPreferredMediaType(t *testing.T) {
 	}
 }
 
-// A client gets server-sent events only if its Accept header prefers them to NDJSON, which is the default.
 func TestAcceptHeaderSelectsServerSentEvents(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]bool{

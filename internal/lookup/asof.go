@@ -45,8 +45,8 @@ func (at FreshnessHeaders) SetHeaders(h http.Header) {
 	}
 }
 
-// The method proved adds the headers that describe a resolver's proof to the "at" argument, and returns the result. These headers
-// give the proof's age, and say whether the response is stale or incomplete. On a node, p is nil and nothing is added.
+// The method proved returns the given headers, extended by those that describe a resolver's proof: the proof's age, and whether
+// the response is stale or incomplete. On a node, p is nil and nothing is added.
 func (s *resolveHandlers) proved(at FreshnessHeaders, p *view.Proof) FreshnessHeaders {
 	if p == nil {
 		return at

@@ -7,7 +7,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The header Dcann-Staleness gives the age of a node's state in whole seconds, rounded up.
 func TestStalenessHeaderRoundsUpToSeconds(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -57,8 +57,7 @@ type timedBody struct {
 	silenceLeft time.Duration // remaining allowance, at most maxSilence
 	timeout     time.Duration // for the whole body
 	timeLeft    time.Duration // remaining part of timeout
-	// memory may be nil. For each byte that is read, the reservation grows by two bytes: one for the buffer, and one for the
-	// parsed form.
+	// memory, if not nil, grows by two bytes for each byte that is read: one for the buffer, and one for the parsed form.
 	memory *limit.Reservation
 }
 
@@ -104,8 +103,8 @@ func (b *timedBody) Read(p []byte) (int, error) {
 }
 
 // ReadBody reads a whole body of up to maxBytes. It rejects a longer body without reading all of it, because 413 takes precedence
-// over errors in the content. The memory argument is a reservation that grows as bytes arrive. Pass nil if the body fits in
-// RequestBytes, which every request reserves anyway.
+// over errors in the content. The "memory" reservation grows as bytes arrive. It may be nil if the body fits in RequestBytes,
+// which every request reserves anyway.
 //
 // The error's kind is TooLarge or Invalid, unless the memory budget is exhausted.
 func (s *Resources) ReadBody(c *echo.Context, maxBytes int, memory *limit.Reservation) ([]byte, error) {

@@ -87,7 +87,7 @@ func readPieces(size int, pause time.Duration) http.HandlerFunc {
 	}
 }
 
-// serveInMemory serves handler in memory, with a node's timeouts, and returns a client for it. Both use the synctest bubble's
+// serveInMemory serves handler over an in-memory network, with a node's timeouts, and returns a client. Both use synctest's
 // clock.
 func serveInMemory(t *testing.T, version int, handler http.HandlerFunc) *http.Client {
 	protocols := new(http.Protocols)

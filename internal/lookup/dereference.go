@@ -59,8 +59,8 @@ func dereferenced(content []byte, v *view.Record, now registry.Millis) []byte {
 	return append(appendDocumentMetadata(body, v, now), '}')
 }
 
-// appendPart writes the key or the service that fragment names. It returns nil if there is none. If onlyService is not empty, no
-// other service may match. The context argument is the JSON-LD context, and may be empty.
+// appendPart writes the key or the service that fragment names, and returns nil if there is none. If onlyService is not empty, it
+// ignores all other services. The JSON-LD context may be empty.
 func appendPart(dst []byte, v *view.Record, context, onlyService, fragment string) []byte {
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {

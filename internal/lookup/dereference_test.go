@@ -8,8 +8,7 @@ import (
 
 const endpoint = "https://vault.example/s/8f3c/"
 
-// The function locate resolves a relative reference against a service's endpoint. An empty expected value means that the
-// reference must be rejected.
+// Each relative reference maps to the URL that it must resolve to, or to "" if it must be rejected.
 func TestRelativeRefCannotEscapeServiceEndpoint(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]string{
@@ -133,7 +132,7 @@ func FuzzLocate(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, ref, fragment string) {
 		if !consistsOf(fragment, "-._~!$&'()*+,;=:@/?") {
-			return // such a fragment is refused earlier
+			return // the request's parser rejects such a fragment before locate is called
 		}
 		got, err := locate(endpoint, ref, fragment)
 		if err != nil {

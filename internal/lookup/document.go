@@ -36,9 +36,9 @@ func appendDocument(dst []byte, v *view.Record, context, onlyService string) []b
 	return appendWithContext(dst, context, &d)
 }
 
-// KeysExcludingStolen returns the keys of the organisation v, except those that may be stolen. A DID document must not list
-// stolen keys, even in an earlier version. Libraries such as did-jwt accept any listed key, and a thief can name any version in a
-// JWT's issuer.
+// KeysExcludingStolen returns the keys of the organisation v, except those that may be stolen. Even an earlier version of a DID
+// document must not list a stolen key. A thief could name that version in a JWT's issuer, and libraries such as did-jwt accept
+// any key that the document lists.
 //
 // The ring argument is the organisation's key history: the keys from all operations that were not undone. A key is kept if it is
 // in the history and is not flagged as stolen.

@@ -25,7 +25,7 @@ import (
 
 // This file turns the errors of handlers into responses and log lines.
 
-// InvalidRequestf returns an error of kind Invalid: the request is at fault.
+// InvalidRequestf returns an error of kind Invalid, which means that the request is at fault.
 func InvalidRequestf(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
@@ -40,7 +40,7 @@ type httpError struct {
 
 func (e *httpError) Error() string { return e.problem.Detail }
 
-// Unwrap returns Invalid: the request is at fault, not this node.
+// Unwrap returns registry.Invalid, because the request is at fault and not this server.
 func (e *httpError) Unwrap() error { return registry.Invalid }
 
 // NewRouteNotFoundError returns a 404 error for a route that this server does not offer. detail says where to go instead.
@@ -188,7 +188,6 @@ func (s *Server) errorResponseFor(c *echo.Context, err error) errorResponse {
 	return out
 }
 
-// problem returns the problem document for err.
 func (s *Resources) problem(err error) wire.Problem {
 	if he, ok := errors.AsType[*httpError](err); ok {
 		p := he.problem
@@ -210,9 +209,9 @@ func (s *Resources) problem(err error) wire.Problem {
 	return p
 }
 
-// logFailure logs a server error. It always logs a 500, but logs a 502 or 503 only if LogUnanswered is set. If that option is not
-// set, package requestlog logs the request instead, without the error's text. Either way, lines for 502 and 503 are rate-limited.
-// A failed readiness probe is logged at most once a minute.
+// logFailure logs a server error. A 500 is always logged. A 502 or 503 is logged here only if Options.LogUnanswered is set.
+// Otherwise package requestlog logs the request, without the error's text. Either way, lines for 502 and 503 are rate-limited. A
+// failed readiness probe is logged at most once a minute.
 func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	w := ResponseOf(c).ResponseWriter
 	if status != http.StatusInternalServerError && !s.options.LogUnanswered {
@@ -224,7 +223,7 @@ func (s *Server) logFailure(c *echo.Context, rt *Route, status int, err error) {
 	switch {
 	case status == http.StatusInternalServerError: // status 500 means a bug, so log it even if the client has disconnected
 		s.Log.Error("request failed", args...)
-	case c.Request().Context().Err() != nil: // the client may have disconnected
+	case c.Request().Context().Err() != nil: // log nothing, because the client may have disconnected
 	case rt.name == wire.PathReady:
 		if wait := s.unreadyLines.Take(limit.ClientSource{}, 1, time.Now()); wait == 0 {
 			s.Log.Log(context.Background(), requestlog.LogLevelForOutage(w), "not ready", args...)

@@ -16,7 +16,7 @@ type Limits struct {
 
 	Requests, Creations *limit.RateLimiter // nil: no limit
 	Scrapes             *limit.RateLimiter // for /metrics, which is more expensive than other reads
-	// The quotas in this list replace Creations for the addresses that they cover. The first match wins.
+	// networks holds the per-network creation quotas. The first one that covers a client's address applies instead of Creations.
 	networks []networkQuota
 
 	// These budgets limit what the requests in flight may use at a time. In order: bytes of memory, event streams, batches of
@@ -51,8 +51,7 @@ func newLimits(c Config, m *metrics) *Limits {
 	return l
 }
 
-// The method request deducts n requests from the client's rate limit. If the limit is exceeded, it returns an error of kind
-// Quota.
+// The method request deducts n requests from the client's rate limit. If the limit is exceeded, the error's kind is Quota.
 func (l *Limits) request(from limit.ClientSource, n float64) error {
 	if wait := l.Requests.Take(from, n, time.Now()); wait > 0 {
 		return &registry.Error{Kind: registry.Quota, RetryAfter: wait, Cause: cause.RateLimit,
@@ -61,8 +60,8 @@ func (l *Limits) request(from limit.ClientSource, n float64) error {
 	return nil
 }
 
-// ChargeExtraRequests charges a client's rate limit for extra work that an accepted request has caused. The work counts as the
-// given number of requests. The method calls Refund with a negative number, because Take could fail and Refund cannot.
+// ChargeExtraRequests charges a client's rate limit for expensive work, as if the client had sent "count" more requests. The work
+// was already accepted, so the charge must not fail. It is therefore made with a negative Refund, rather than with Take.
 func (l *Limits) ChargeExtraRequests(client limit.ClientSource, count int) {
 	l.Requests.Refund(client, -float64(count), time.Now())
 }

@@ -39,8 +39,7 @@ func newNetworkQuotas(limits []NetworkCreationLimit) (all []networkQuota) {
 	return all
 }
 
-// hourlyRates returns a limiter that allows n per hour, with a burst of n. If n is not positive it returns nil, which means no
-// limit.
+// hourlyRates returns a limiter that allows n per hour, with a burst of n. If n is not positive, it returns nil: no limit.
 func hourlyRates(n int) *limit.RateLimiter {
 	if n <= 0 {
 		return nil

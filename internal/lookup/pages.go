@@ -106,8 +106,8 @@ func (p *ThrottledPage) FinishRenderStep(ctx context.Context, entriesRendered in
 	return p.Memory.Resize(wire.MaxPageBytes)
 }
 
-// PauseIfOverloaded replaces FinishRenderStep for a page with NoEntryLimit. It pauses if the machine is overloaded, checks for a
-// disconnect, and reserves memory.
+// PauseIfOverloaded is the equivalent of FinishRenderStep for a page that was created with NoEntryLimit. It pauses if the machine
+// is overloaded, checks whether the client has disconnected, and reserves memory.
 func (p *ThrottledPage) PauseIfOverloaded(ctx context.Context) error {
 	return p.FinishRenderStep(ctx, 0)
 }

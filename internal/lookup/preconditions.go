@@ -14,7 +14,7 @@ import (
 // because no representation has a modification date.
 func evalPreconditions(r *http.Request, etag string) (notModified bool, err error) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
-	exists := reads || etag != "" // a path that only accepts POST has no representation
+	exists := reads || etag != "" // whether the resource has a representation; a POST-only path has none
 
 	const strongly, weakly = false, true // ETag comparison modes
 	if list := r.Header["If-Match"]; list != nil && !(exists && etagMatches(list, etag, strongly)) {
@@ -68,7 +68,8 @@ func etagMatches(lists []string, etag string, weakly bool) bool {
 	return false
 }
 
-// CheckPreconditions evaluates If-Match and If-None-Match for a response without an ETag. It returns both 412 and 304 as errors.
+// CheckPreconditions evaluates If-Match and If-None-Match for a response without an ETag. If the client must get 412 or 304, it
+// returns an error with that status.
 func CheckPreconditions(r *http.Request) error {
 	notModified, err := evalPreconditions(r, "")
 	if notModified {

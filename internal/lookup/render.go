@@ -18,14 +18,13 @@ type audience int
 
 const (
 	everybody audience = iota
-	// The audience "holder" is the passport's owner. The holder also sees disclosures, and the content of a record that is not
-	// active.
+	// holder is the passport's owner, who also sees disclosures, and the content of a record that is not active.
 	holder
 )
 
-// showsFinalAt reports whether to render "finalAt", which says that the last change can still be undone. A resolver keeps
-// rendering "finalAt" until it has a proof that is dated after v.FinalAt. The resolver cannot rely on its clock, because the
-// change may have been undone since the last proof.
+// showsFinalAt reports whether to render "finalAt", the time until which the last change can be undone. A node omits it once that
+// time has passed. A resolver cannot go by its clock, because the change may have been undone since it fetched its proof. It
+// keeps rendering "finalAt" until it has a proof that is dated after v.FinalAt.
 func showsFinalAt(v *view.Record, now registry.Millis) bool {
 	return v.FinalAt != 0 && (v.Proof != nil || now <= v.FinalAt)
 }

@@ -314,8 +314,7 @@ func TestParseIdentifiersAcceptsOnlyArrayOfStrings(t *testing.T) {
 	}
 }
 
-// FuzzScanStrings checks that the strict parser accepts everything that the fast one accepts, with the same
-// result.
+// FuzzScanStrings checks that the strict parser accepts everything that scanStrings accepts, with the same result.
 func FuzzScanStrings(f *testing.F) {
 	for _, s := range []string{`[]`, `["a","b"]`, ` ["did:dcann:zz:b"] `, `["\u0061"]`, `["a",]`, `[""`} {
 		f.Add(s)
@@ -343,8 +342,6 @@ func TestJWKSetRequestReturns421IfPassportMoved(t *testing.T) {
 	}
 }
 
-// Without the key history (the nil argument), KeysExcludingStolen cannot distinguish retired keys from stolen ones. It then drops
-// every retired key, and all keys of an undone version.
 func TestRetiredKeysAreOmittedIfKeyHistoryIsUnavailable(t *testing.T) {
 	t.Parallel()
 	keys := []registry.Key{{ID: "old", Retired: new(int64)}, {ID: "new"}}

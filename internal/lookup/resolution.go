@@ -86,7 +86,7 @@ func (s *resolveHandlers) resolve(c *echo.Context, target string, body []byte) e
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
-		// A "not found" error gets the freshness headers too.
+		// If the error is "not found", the response gets freshness headers.
 		return s.records.AsOf().SetHeadersIfNotFound(c, rerr)
 	}
 
@@ -218,8 +218,7 @@ func RenderResolutionResult(v *view.Record, now registry.Millis) []byte {
 	return renderResolution(nil, asResolution, v, now).body
 }
 
-// The function deactivated returns the response for a deactivated or erased record. The status is 410, whatever the client asked
-// for.
+// The function deactivated returns the 410 response for a deactivated or erased record, whichever media type was requested.
 func deactivated(req *resolution, v *view.Record, now registry.Millis) *rendered {
 	as := asResolution
 	body := append([]byte(nil), `{"didDocument":null,"didResolutionMetadata":{},"didDocumentMetadata":`...)

@@ -18,7 +18,7 @@ import (
 type resolution struct {
 	id          registry.ID
 	as          representation // the media type of the response
-	plainJSON   bool           // if true, the Content-Type is application/json, whatever the media type
+	plainJSON   bool           // send Content-Type: application/json, in place of the representation's media type
 	versionID   registry.OpID
 	versionTime registry.Millis // the last millisecond of the requested second
 	noCache     bool
@@ -314,7 +314,8 @@ func (r *resolution) parseVersion(o url.Values) *resolutionError {
 }
 
 // parseAccept chooses the representation, and fails if the client accepts none of those offered. It never fails for a request
-// that names a service, because the Accept header then describes what the client expects from that service.
+// that names a service. Such a request may be redirected, so its Accept header describes what the client expects from the
+// service.
 func (r *resolution) parseAccept(accept []string) *resolutionError {
 	offers := []representation{asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced}
 	if r.isDIDURL() {
@@ -326,8 +327,8 @@ func (r *resolution) parseAccept(accept []string) *resolutionError {
 		return nil
 	}
 
-	// A fragment cannot be sent as a resolution result, so choose again without that offer. If nothing else is acceptable,
-	// r.as keeps the first choice, which then decides the format of the error.
+	// A resolution result cannot hold just a fragment, so negotiate again without offering asResolution. If the client accepts
+	// nothing else, r.as keeps the first choice, which determines the format of the error response.
 	if r.fragment != "" {
 		offers = offers[:len(offers)-1] // asResolution is the last
 		var part representation

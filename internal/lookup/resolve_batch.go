@@ -24,8 +24,8 @@ const (
 	ChunkBytes = 64 << 10 // a chunk's output is written once it reaches this size
 	batchWidth = 16       // goroutines per batch
 	chunkAhead = 4        // finished chunks that are buffered, in addition to those being rendered
-	// firstAhead limits the chunks that are rendered before the first write succeeds, because some clients never read the
-	// response.
+	// firstAhead is how many chunks are rendered before the first write has succeeded. It is low, because some clients never read
+	// the response.
 	firstAhead = 2
 )
 
@@ -252,8 +252,8 @@ func (b *Batch) RenderInChunks() error {
 	return err
 }
 
-// writeInOrder writes the chunks. After each chunk it sends two credits, each of which lets one more chunk start rendering. The
-// read-ahead therefore grows as in TCP's slow start.
+// writeInOrder writes the chunks to the client. After each chunk it sends two credits, and each credit lets one more chunk start
+// rendering. The number of chunks that are rendered ahead therefore grows like TCP's window in slow start.
 func (b *Batch) writeInOrder(ctx context.Context, order <-chan *chunk, credits chan<- struct{}) error {
 	w := b.Out
 	for part := range order {

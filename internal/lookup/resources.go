@@ -16,8 +16,8 @@ type Resources struct {
 	Limits  *Limits
 	Closed  chan struct{} // closed by Server.Close, to end the streams
 
-	// Semaphores for CPU-bound work: a goroutine sends to acquire a token, and receives to release it. The semaphores leave CPU
-	// time for Raft. If a leader's Raft work had to queue behind a thousand clients, the node would lose its leadership.
+	// These semaphores limit CPU-bound work, so that time is left for Raft. A leader would lose its leadership if its Raft work
+	// had to queue behind a thousand clients. A goroutine sends to a channel to acquire a token, and receives to release it.
 	// WorkerTokens is for rendering a batch chunk or a short proof. It has many tokens, because rendering may block on the disk.
 	WorkerTokens   chan struct{}
 	PageTokens     chan struct{} // for rendering an expensive response, such as a record's history (pages.go)

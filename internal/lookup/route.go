@@ -22,7 +22,7 @@ type Route struct {
 	handle  echo.HandlerFunc
 	cost    cost
 	metrics *routeMetrics
-	// Vary is the Vary header for error responses, and may be nil. It matches the header of successful responses.
+	// Vary is the Vary header of error responses, which must match that of the route's successful responses. It may be nil.
 	Vary      []string
 	unlimited bool // exempt from the rate limit and the memory budget, for monitoring
 }
@@ -71,7 +71,7 @@ func describeRequest(c *echo.Context, rt *Route) {
 	w := ResponseOf(c).ResponseWriter
 	requestlog.SetRoute(w, rt.name)
 	if c.Request().Header[httpheader.RequestIDHeader] != nil {
-		requestlog.ID(w) // if the client sent an invalid request ID, the response gets a new one
+		requestlog.ID(w) // echo the client's request ID, or replace it if it is invalid
 	}
 
 	query := c.Request().URL.RawQuery
@@ -111,8 +111,8 @@ func (s *Server) runLimited(c *echo.Context, rt *Route) (err error) {
 // enlarges that reservation when the body has arrived.
 const announcedKey = "announced"
 
-// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. With a full
-// reservation, clients could exhaust the memory budget by announcing bodies and never sending them.
+// withBody handles a request that has a body. Until the body has arrived, the request reserves only PendingBodyBytes. If it
+// reserved the full RequestBytes, clients could exhaust the memory budget by announcing bodies and never sending them.
 func (s *Server) withBody(c *echo.Context, rt *Route, from limit.ClientSource) error {
 	h := &limit.Reservation{Budget: s.Limits.Memory, From: from}
 	if err := h.Resize(PendingBodyBytes); err != nil {

@@ -15,8 +15,7 @@ import (
 // A passport's services are its strands. A strand points to a part of the holder's data, in a vault that a provider runs. A
 // strand is "withheld" if its URL must not be shown, for example because its provider is suspended.
 
-// service is an entry in the services of a DID document: a strand of a passport, or an endpoint of a
-// provider.
+// service is an entry in the services of a DID document: a strand of a passport, or an endpoint of a provider.
 type service struct {
 	fragment string       // the fragment of the service's id
 	strand   *view.Strand // nil for a provider's endpoint
@@ -65,7 +64,7 @@ var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnrea
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
 // MissingServiceReason returns the reason why v's DID document may be missing a service, or "" if the document is complete. If
-// there are several reasons, "a proof could not be fetched" outranks "the provider is in another country".
+// several strands are withheld, a reason in unprovedServices takes precedence over registry.ProviderForeign.
 func MissingServiceReason(v *view.Record) (reason registry.Withheld) {
 	if v.Status != registry.Active { // there is no document
 		return ""

@@ -26,8 +26,7 @@ type RecordSource interface {
 	// Now returns the current time, for rendering responses.
 	Now() registry.Millis
 
-	// Current reports whether a cached response is still valid. The arguments come from the view that the response was rendered
-	// from.
+	// Current reports whether a cached response is still valid, given the Stamp and Proof of the view.Record that it shows.
 	Current(*view.ChangeStamp, *view.Proof) bool
 
 	// BatchHandler returns the handler for a batch with these query parameters. The error's kind is Invalid.

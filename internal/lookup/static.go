@@ -16,7 +16,7 @@ import (
 //go:embed ns.html
 var termsPage []byte
 
-// contextFile is the JSON-LD context of the terms, as a file.
+// contextFile is the JSON-LD context document that defines the terms of wire.Namespace.
 const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 
 // static returns a handler that serves a fixed body.

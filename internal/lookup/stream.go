@@ -11,9 +11,9 @@ import (
 // ErrClientGone means that the client has disconnected, or has stopped reading.
 var ErrClientGone = errors.New("the client disconnected")
 
-// MinClientBytesPerSecond is the lowest average rate, in bytes per second, at which a client may read a long response. The limit
-// exists because the response stays in memory until it is read. The client gets one extra write timeout of slack, and compression
-// time is not counted.
+// MinClientBytesPerSecond is the lowest average rate at which a client may read a long response. The limit exists because the
+// response stays in memory until it is read. A client is cut off once it has fallen one write timeout behind this rate. Time that
+// the server spends on compression is not counted.
 const MinClientBytesPerSecond = 16 << 10
 
 // Stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
@@ -56,7 +56,7 @@ func (s *Resources) NewCompressedStream(c *echo.Context) *Stream {
 		if length < MinCompressBytes {
 			return
 		}
-		// Remove the header for HEAD too, because the compressed length is unknown.
+		// The compressed length is unknown, so remove Content-Length. Do so for HEAD too, whose headers must match GET.
 		delete(h, "Content-Length")
 		if r.Method != http.MethodHead {
 			w.chunkCompressor = s.newChunkCompressor(coding, s.Limits.Identify(r))

@@ -14,7 +14,7 @@ import (
 //	duration of the step × number of other bulk requests × lag / lagUnit
 type Throttle struct {
 	InFlight func() int64 // the number of bulk requests in flight
-	// lag is the scheduler lag in nanoseconds. It rises at once, but falls only by a quarter with each sample.
+	// lag is the scheduler lag in nanoseconds. A higher sample replaces it at once, but it falls by at most a quarter per sample.
 	lag    atomic.Int64
 	inUse  atomic.Bool // true if the lag field was read since the last sample
 	closed <-chan struct{}

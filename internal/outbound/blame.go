@@ -63,8 +63,8 @@ func CheckProxyResponse(ctx context.Context, _ *url.URL, request *http.Request, 
 	return ProxyError{cause.ProxyRefuses.Errorf("the proxy refuses CONNECT %s with status %d", request.Host, response.StatusCode)}
 }
 
-// SetTimeoutCause records what a dial is waiting for. If the request times out before the caller calls "restore", the request's
-// error wraps timeoutErr. This works only with a failover transport (see WrapWithFailover).
+// SetTimeoutCause names the step that a dial is waiting for, such as a DNS lookup. If the request times out before the caller
+// calls "restore", the request's error wraps timeoutErr. This works only with a failover transport (see WrapWithFailover).
 func SetTimeoutCause(ctx context.Context, timeoutErr error) (restore func()) {
 	t := tripOf(ctx)
 	outer := t.awaiting.Swap(&timeoutErr)

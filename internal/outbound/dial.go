@@ -15,8 +15,8 @@ import (
 
 const (
 	attemptDelay = 250 * time.Millisecond // how long to wait for one address before also dialling the next
-	// avoidedDelay replaces attemptDelay if the next address has failed recently. Such an address may accept the connection, and
-	// then fail again.
+	// avoidedDelay replaces attemptDelay if the next address has failed recently. It is longer, because such an address may
+	// accept the connection first, and then fail the request again.
 	avoidedDelay = 1500 * time.Millisecond
 )
 

@@ -19,8 +19,8 @@ const (
 	// avoidFor is how long new connections prefer a host's other addresses after one address fails.
 	avoidFor = time.Minute
 
-	// reconnectAfter is the minimum age at which a pool is replaced when an address that has already failed fails again. Without
-	// this delay, an overloaded server would get a new TLS handshake for each 503.
+	// If an address that has already failed fails again, the host's pool is replaced only if the pool is at least reconnectAfter
+	// old. Without this delay, an overloaded server would get a new TLS handshake for each 503.
 	reconnectAfter = 5 * time.Second
 
 	// Untrusted parties choose some of the hosts, so the failure history is bounded.
@@ -33,9 +33,9 @@ const (
 // NewDialContextFunc or DialAny.
 //
 // A host gets a new connection pool after a 502, 503 or 504, after a request without a response, and after a call to
-// MarkResponseFromWrongServer. If the host is an IP address, there is no other machine to try. Its pool is then replaced only
-// after a request without a response, because a NAT may have dropped the connection. Only later requests use the new pool.
-// Requests in progress are not disturbed, and none is retried.
+// MarkResponseFromWrongServer. Only later requests use the new pool: requests in progress are not disturbed, and none is retried.
+// If the host is an IP address, there is no other machine to try. Its pool is then replaced only after a request without a
+// response, because a NAT may have dropped the connection.
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func WrapWithFailover(t *http.Transport) http.RoundTripper {
@@ -183,7 +183,7 @@ func (f *failover) newPool(old *pool, addresses ...string) *pool {
 	return &pool{transport: f.shared.transport.clone(), created: time.Now(), failed: failed}
 }
 
-// install replaces the host's pool "old" with "next".
+// install calls swap, and closes the idle connections of the pool that this makes obsolete.
 func (f *failover) install(host string, old, next *pool) {
 	if unused := f.swap(host, old, next); unused != nil {
 		unused.transport.CloseIdleConnections() // busy connections close later, at their idle timeout

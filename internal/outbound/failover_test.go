@@ -132,7 +132,7 @@ func TestFailoverMovesToNextAddressAfter503(t *testing.T) {
 				t.Errorf("after four more 503s: got %d connections, want still %d", got, before)
 			}
 
-			// After the pause, one more 503 makes the client move on, to the address that has recovered.
+			// Once reconnectAfter has passed, one more 503 makes the client move to the address that has recovered.
 			all[1].unready.Store(false)
 			time.Sleep(reconnectAfter)
 			expectStatuses(t, c, 503, 200)

@@ -27,7 +27,6 @@ func (c blackholeConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// An HTTP/2 connection that silently loses its packets must be detected by a ping, and replaced.
 func TestDeadConnectionIsReplacedAfterPingTimeout(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -22,9 +22,9 @@ const (
 	// maxLanes limits the lanes for each host in a pool. It is well below the 256 connections that a server allows per client.
 	maxLanes = 32
 
-	// A request opens a new lane only if every open lane's load is at least laneLoad, and the total load is at least spreadLoad.
-	// These thresholds keep the few requests of one lookup or command on one lane, because a new connection costs two round
-	// trips.
+	// A lane's load is the total weight of its requests in flight. A request opens a new lane only if every open lane has a load
+	// of at least laneLoad, and all lanes together have at least spreadLoad. These thresholds keep the few requests of one lookup
+	// or command on one lane, because a new connection costs two round trips.
 	laneLoad   = 2
 	spreadLoad = 8
 
@@ -35,8 +35,8 @@ const (
 	// laneLife is how long a lane is considered open after its last request. It is shorter than the connection's idle timeout.
 	laneLife = 45 * time.Second
 
-	// nearby is the response time below which a host is limited to one lane, for the duration of laneLife. An HTTP/1.1 host is
-	// limited in the same way, because it has a connection for each request anyway.
+	// A host that responds within this time counts as nearby, and is limited to one lane for the next laneLife. An HTTP/1.1 host
+	// is limited in the same way, because net/http opens a connection for each concurrent request anyway.
 	nearby = 10 * time.Millisecond
 
 	maxIdleHosts = 256 // bounded, because untrusted parties choose some of the hosts
@@ -54,7 +54,7 @@ type LargeResponseHint struct {
 
 type bulkKey struct{}
 
-// WithLargeResponseHint returns the context for a bulk request.
+// WithLargeResponseHint returns the context for a bulk request, which is one that expects a large response.
 func WithLargeResponseHint(ctx context.Context, hint LargeResponseHint) context.Context {
 	return context.WithValue(ctx, bulkKey{}, hint)
 }
@@ -86,7 +86,7 @@ type hostLoad struct {
 	lastSuccess  time.Time
 }
 
-// lane is the state of one host's connection.
+// lane is the state of one connection to a host.
 type lane struct {
 	load       int
 	lastUsed   time.Time

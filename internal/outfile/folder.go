@@ -20,8 +20,8 @@ func (e FileNameError) Unwrap() error { return e.error }
 type DownloadDir struct {
 	*os.Root
 
-	// The "naming" mutex turns two steps into one atomic step: checking for an existing file, and renaming. One lock covers all
-	// names, because a file system may treat two different names as equal.
+	// naming makes it atomic to check for an existing file and then rename. One lock covers all names, because a file system may
+	// treat two different names as equal.
 	naming sync.Mutex
 }
 

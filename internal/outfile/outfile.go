@@ -41,8 +41,8 @@ type CheckResult struct {
 // FileCheckFunc validates the finished draft at path. If it returns an error, Commit changes no file.
 type FileCheckFunc func(path string) (CheckResult, error)
 
-// NewFixedResultCheck returns a FileCheckFunc for content that was verified while it was written. verifyErr is the result of that
-// verification.
+// NewFixedResultCheck returns a FileCheckFunc that does not read the file, and just returns ifExists and verifyErr. Use it for
+// content that was verified while it was written.
 func NewFixedResultCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
@@ -108,8 +108,8 @@ func (d *PendingFile) Commit(check FileCheckFunc) (timestampedName string, _ err
 	return timestampedName, durable.Rename(d.file.Name(), d.target)
 }
 
-// The method finish closes the draft. It then runs the "check" callback, unless a write, the sync or the close failed. The
-// argument "unsynced" is the error from the sync.
+// The method finish closes the draft, and then runs the "check" callback. It skips the check if a write or the close failed, or
+// if "unsynced", the error from the caller's sync, is not nil.
 func (d *PendingFile) finish(check FileCheckFunc, unsynced error) (CheckResult, error) {
 	if err := errors.Join(d.failed, unsynced, d.file.Close()); err != nil {
 		return CheckResult{}, fmt.Errorf("write %s: %w", d.target, err)

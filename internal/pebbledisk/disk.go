@@ -76,14 +76,14 @@ func (d *DiskMonitor) CorruptionError() error {
 	return d.damage
 }
 
-// WriteFailure returns the current error, and a channel that is closed as soon as there is an error.
+// WriteFailure returns the current write error, which is nil while the disk works. The channel is closed when the disk fails.
 func (d *DiskMonitor) WriteFailure() (failing <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.failing, d.err
 }
 
-// The method fail records a write error. It reports only the first error after a healthy period.
+// The method fail records a write error. If the disk was working until then, it also starts the probes and calls d.report.
 func (d *DiskMonitor) fail(err error) {
 	d.mu.Lock()
 	first := d.err == nil

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// QuietPeriod is how long the disk must go without a failed operation before it is probed. Pebble retries many times in this
+	// QuietPeriod is how long no operation may fail before a successful probe clears the error. Pebble retries many times in this
 	// period. The error therefore stays set while real writes keep failing, even if the small probe file could be written.
 	QuietPeriod = 2 * time.Second
 
@@ -30,8 +30,8 @@ func (d *DiskMonitor) startProbing() {
 }
 
 // awaitRecovery clears the error once nothing has failed for QuietPeriod and a probe succeeds. It returns when the store closes
-// or the error is cleared. The argument "outage" is the value of d.failing when the error began. That channel identifies the
-// outage, because clearing the error replaces d.failing.
+// or the error is cleared. To notice the latter, it compares d.failing with "outage", the value of d.failing when the error
+// began. Clearing the error replaces that channel.
 func (d *DiskMonitor) awaitRecovery(outage chan struct{}) {
 	for {
 		d.mu.Lock()

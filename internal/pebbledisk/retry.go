@@ -107,9 +107,8 @@ func (f *retryFile) WriteAt(b []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-// Sync implements vfs.File. It never repeats a failed sync, not even for lack of space. After a failed sync
-// the kernel may have dropped the unwritten pages, so a second sync could succeed without them. Pebble writes
-// a new table instead.
+// Sync implements vfs.File. It never repeats a failed sync, not even for lack of space. The kernel may have dropped the unwritten
+// pages, so a second sync could succeed without them. Pebble writes a new table instead.
 func (f *retryFile) Sync() error { return f.disk.once(f.File.Sync) }
 
 func (f *retryFile) SyncData() error { return f.disk.once(f.File.SyncData) }

@@ -54,7 +54,6 @@ func TestTableBufferIsFlushedOnSyncAndClose(t *testing.T) {
 	}
 }
 
-// Once the store has begun to close, writes to a table fail with errClosing.
 func TestTableWriteFailsWhileStoreIsClosing(t *testing.T) {
 	t.Parallel()
 	closing := make(chan struct{})

@@ -17,7 +17,7 @@ import (
 // ErrStarting is reported by a check that has no result yet. It is not logged.
 var ErrStarting = errors.New("is starting")
 
-// Severity is the severity of a check's problems.
+// Severity says whether a check's problems are a note, a warning or a reason to take the server out of service.
 type Severity string
 
 // The levels.
@@ -31,7 +31,8 @@ const (
 type Check struct {
 	Name  string // must be unique in its list, and must not change, because operators alert on it
 	Level Severity
-	// Problems are public, except on an organisation's server. Use errtext.AddPrivateDetails to hide hosts and paths.
+	// /readyz shows Problems to anybody, except on an organisation's server. To keep hosts and paths out of them, use
+	// errtext.AddPrivateDetails.
 	Problems []error
 	OwnAlert bool // true if a dedicated metric reports these problems; dcann_warning then ignores them
 }
@@ -42,7 +43,8 @@ func (l Severity) Check(name string, problemsOrNil ...error) Check {
 	return Check{Name: name, Level: l, Problems: problems}
 }
 
-// NewCheckFromMessages is like Check, for plain messages without a cause code. It ignores empty strings.
+// NewCheckFromMessages returns a check of this level, with one problem for each non-empty message. The problems have no cause
+// code.
 func (l Severity) NewCheckFromMessages(name string, problemMessages ...string) Check {
 	c := l.Check(name)
 	for _, text := range problemMessages {
@@ -62,7 +64,7 @@ func (l Severity) NewConditionalCheck(name string, failed bool, failureMessage s
 	return l.NewCheckFromMessages(name, failureMessage)
 }
 
-// WithoutWarningMetric returns c with OwnAlert set.
+// WithoutWarningMetric returns a copy of c that the dcann_warning metric ignores. Use it if the check has a metric of its own.
 func (c Check) WithoutWarningMetric() Check {
 	c.OwnAlert = true
 	return c

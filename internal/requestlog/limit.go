@@ -17,9 +17,9 @@ const (
 type LogRateLimiter struct {
 	mu        sync.Mutex
 	periodEnd time.Time
-	written   int // in this period
+	written   int // lines logged in the current period
 
-	dropped int        // since the last summary
+	dropped int        // lines dropped since their number was last logged
 	level   slog.Level // highest level among the dropped lines
 }
 

@@ -54,8 +54,8 @@ func (res *response) requestID() string {
 	return res.id
 }
 
-// begin runs just before the headers are written. The request ID header is not set earlier, because handlers clear the headers
-// after an error.
+// begin runs just before the headers are written. It logs a slow or failed request, and adds the request ID header if needed.
+// That header is not set earlier, because handlers clear the headers after an error.
 func (res *response) begin(status int) {
 	if res.begun || status < http.StatusOK {
 		return
@@ -80,7 +80,7 @@ func (res *response) Write(p []byte) (int, error) {
 	return res.ResponseWriter.Write(p)
 }
 
-// ReadFrom keeps sendfile(2) working.
+// ReadFrom implements io.ReaderFrom, so that net/http can still send files with sendfile(2).
 func (res *response) ReadFrom(r io.Reader) (int64, error) {
 	res.begin(http.StatusOK)
 	return io.Copy(res.ResponseWriter, r)

@@ -31,8 +31,8 @@ func (c *Client) findCredentials() error {
 	c.credentials = credentials.New(newRole())
 	c.usesRole = true
 
-	// The caller cannot cancel this first fetch, so give it a short timeout if the environment configures a credentials agent.
-	// The timeout then counts as a temporary outage: NewClient succeeds, and the client's first request reports the outage.
+	// The caller cannot cancel this first fetch. If the environment configures a credentials agent, wait for only a second. A
+	// timeout then counts as a temporary outage: NewClient succeeds, and the client's first request reports the outage.
 	ctx := context.Background()
 	if isAgentNamed() {
 		var cancel context.CancelFunc

@@ -153,7 +153,7 @@ func TestCachedCredentialsAreUsedIfRenewalFails(t *testing.T) {
 				client := c.connect(t)
 				c.status.Store(status)
 
-				// Only the first request waits for the agent.
+				// After 50 minutes the keys are due for renewal. Only the first request waits for the failing agent.
 				time.Sleep(50 * time.Minute)
 				c.expectKey(t, client, "key-1", time.Second)
 				for range 100 {

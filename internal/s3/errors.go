@@ -38,8 +38,8 @@ func (c *Client) RegionFromError(err error) string {
 }
 
 // ExplainError adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region or the
-// endpoint. A HEAD response has no error body. The caller may therefore send a second request, and pass that request's error as
-// detailedErr.
+// endpoint. If err comes from a HEAD request, whose response has no error body, the caller may send a second request and pass its
+// error as detailedErr. Otherwise, pass err as both arguments.
 func (c *Client) ExplainError(err, detailedErr error) error {
 	switch minio.ToErrorResponse(detailedErr).Code {
 	case "RequestTimeTooSkewed":

@@ -88,9 +88,10 @@ func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credent
 	return r.keys, nil
 }
 
-// renewIfDue starts a fetch if the keys are due for renewal. The caller should wait until fetch is closed or timeout fires. fetch
-// is nil if no fetch is running, or if the previous fetch failed and the current keys are still valid. timeout is nil unless the
-// current keys will outlast the wait. A fetch continues for at most agentTimeout after its callers have returned.
+// renewIfDue starts a fetch if the keys are due for renewal. The fetch runs in the background, for at most agentTimeout.
+//
+// If "fetch" is not nil, the caller should wait until it is closed or "timeout" fires. There is no waiting if no fetch is
+// running, or if the previous fetch failed and the current keys are still valid. If the keys are about to expire, timeout is nil.
 func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,9 +149,8 @@ func (r *role) askAgent() (credentials.Value, error) {
 	return keys, err
 }
 
-// isAgentOutage reports whether err is temporary. Use it for errors from an agent that has never issued keys. A connection
-// failure is temporary only if the environment configures the agent. Without that configuration, this machine may simply not be
-// in a cloud.
+// isAgentOutage reports whether an error from an agent that has never issued keys is temporary. A connection failure is temporary
+// only if the environment configures the agent. Otherwise this machine may simply not be in a cloud.
 func isAgentOutage(err error) bool {
 	if _, busy := errors.AsType[agentStatusError](err); busy {
 		return true

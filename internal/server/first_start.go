@@ -17,8 +17,8 @@ type FirstStartMarker struct {
 }
 
 // NewFirstStartMarker returns a server's marker file, located beside the server's key or in systemd's state directory. The file
-// name contains a hash of the server's identity (its organisation or public key), so that one server's marker file never blocks
-// another server.
+// name contains a hash of the server's identity (its organisation or public key), so that a new server does not mistake another
+// server's marker for its own.
 func NewFirstStartMarker(serverKind, orgIDOrPublicKey, keyFile string, env map[string]string) FirstStartMarker {
 	name := fmt.Sprintf("started-%s-%.4x", serverKind, sha256.Sum256([]byte(orgIDOrPublicKey)))
 	m := FirstStartMarker{kind: serverKind, paths: []string{filepath.Join(filepath.Dir(keyFile), name)}}

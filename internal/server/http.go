@@ -45,11 +45,10 @@ type Parts struct {
 	Middleware func(http.Handler) http.Handler
 	// HideDetails omits the metrics and the details of /readyz from the public listener.
 	HideDetails bool
-	// ProbePrefix returns the path prefix of /livez and /readyz on the public listener, with a trailing slash. The default is
-	// "/".
+	// ProbePrefix returns the path prefix of /livez and /readyz on the public listener, with a trailing slash. Default: "/".
 	ProbePrefix func() string
-	// OwnProbes is the registerer for the common metrics. Set it only if the Public handler serves /livez, /readyz and /metrics
-	// itself. That handler must then build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
+	// OwnProbes is set only if the Public handler serves /livez, /readyz and /metrics itself. The common metrics are then
+	// registered with OwnProbes. The handler must build /readyz from HTTP.Checks, and set Cache-Control on all its responses.
 	OwnProbes prometheus.Registerer
 }
 
@@ -99,7 +98,7 @@ func OpenHTTPServer(ctx context.Context, p *Process, c httpservice.Config,
 	}
 
 	h.signers = signerProbe{keys: h.parts.AgentKeys, log: p.Log}
-	// Probe before serving, so that a server without its ssh-agent never looks healthy.
+	// Test the ssh-agent keys before serving, so that a server that cannot sign never looks healthy.
 	h.signers.probe()
 	return h, nil
 }

@@ -48,7 +48,6 @@ func TestNodeDoesNotBlockOnLogReader(t *testing.T) {
 		log.Info("a line", "filling", strings.Repeat("x", 1<<10))
 	}
 
-	// Writes must still succeed.
 	c, err := client.New(n.URL(), client.Options{})
 	if err != nil {
 		t.Fatal(err)

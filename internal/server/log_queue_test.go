@@ -80,7 +80,6 @@ func TestLogQueueDropsOldestLinesWhileReaderStalls(t *testing.T) {
 	})
 }
 
-// Lines that cannot be written are counted. The log reports them when the reader is back.
 func TestDroppedLinesAreReportedWhenLogReaderRecovers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

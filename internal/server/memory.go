@@ -49,12 +49,12 @@ func explicitLimit(cgroupLimit int64, log *slog.Logger) int64 {
 // tightGCPercent lets the heap grow to three times its live size.
 const tightGCPercent = 200
 
-// ballast allocates a GC ballast. The caller keeps the ballast but never touches it, so it uses no physical memory. Go collects
-// garbage whenever the heap has doubled, and a server's live heap can be only a few megabytes. Without ballast, the collector
-// would scan the stacks of all connections dozens of times a second. There is no ballast if the operator sets GOGC or GOMEMLIMIT.
+// ballast allocates a large slice that makes garbage collections rarer. The caller keeps the slice but never touches it, so it
+// uses no physical memory. Go collects garbage whenever the heap has doubled, and a server's live heap can be only a few
+// megabytes. Without ballast, the collector would scan the stacks of all connections dozens of times a second.
 //
-// Ballast counts against the memory limit, and so leaves less room for the live heap. A server with little memory therefore
-// raises the GC percentage instead of allocating ballast.
+// There is no ballast if the operator sets GOGC or GOMEMLIMIT. A server with little memory raises the GC percentage instead,
+// because ballast counts against the memory limit, and so leaves less room for the live heap.
 func (p *Process) ballast() []byte {
 	if p.Env["GOGC"] != "" {
 		return nil

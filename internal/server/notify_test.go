@@ -21,7 +21,6 @@ func (m *fakeServiceManager) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Watchdog keep-alives stop while the node's liveness check blocks, and resume when it returns.
 func TestWatchdogIsNotifiedOnlyWhileNodeIsAlive(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -59,8 +59,8 @@ type Process struct {
 	Exit    func()          // terminates the process
 }
 
-// These margins are added to the configured shutdown time. If the shutdown takes even longer, the process is terminated. The
-// margin is brokenGrace if the server is broken and NotifyRequired is set, and stopGrace in all other cases.
+// A shutdown that takes longer than Delay + Grace + stopGrace is considered hung, and the process is terminated. If the server is
+// broken and NotifyRequired is set, the limit is Grace + brokenGrace.
 const (
 	brokenGrace = 10 * time.Second
 	stopGrace   = 35 * time.Second
@@ -154,8 +154,8 @@ func (p *Process) supervise(ctx context.Context, s Server, manager *notifier, ha
 	}
 }
 
-// exitIfHung waits for the "begun" channel to close. It then terminates the process unless the "ended" channel closes within the
-// limit. Terminating is safe, because everything that the server has acknowledged is on disk.
+// exitIfHung waits for a shutdown to begin, and terminates the process if the shutdown has not ended within the limit.
+// Terminating is safe, because everything that the server has acknowledged is on disk.
 func (p *Process) exitIfHung(ctx context.Context, begun <-chan struct{}, limit time.Duration, ended <-chan struct{}) {
 	select {
 	case <-begun:

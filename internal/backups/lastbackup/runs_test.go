@@ -36,7 +36,7 @@ func TestBackupDatedDuringDowntimeIsUnexpected(t *testing.T) {
 		expect(true, map[string]time.Time{"the first run": during, "this run": present})
 		expect(false, map[string]time.Time{"before": before, "between the runs": stopped, "the future": present.Add(time.Hour)})
 
-		// The store is rolled back while the server runs, but the runs file is not.
+		// The server's data is rolled back while the server is running, but its uptime history is not.
 		second.ExtendCurrentPeriod("timeline", 9)
 		expect(false, map[string]time.Time{"the first run": during, "this run": present})
 
