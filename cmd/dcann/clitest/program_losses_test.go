@@ -57,7 +57,7 @@ func TestDestructiveSigningCommandsNeedConfirmation(t *testing.T) {
 	})
 }
 
-// Destructive commands that sign no registry operation also need --yes.
+// These commands need --yes too, although they sign no registry operation.
 func TestDestructiveVaultCommandsNeedConfirmation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newProxyFixture(t, nil)

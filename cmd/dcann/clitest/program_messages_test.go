@@ -21,8 +21,7 @@ var commandMention = regexp.MustCompile(`(?:^|[^\w./-])dcann((?:[ \n][a-z][a-z-]
 var ordinaryWords = strings.Fields(`and archive as changes cosigns does expects is knows makes may must needs or registry runs
 	serves signs started tells test tests that writes wrote`)
 
-// TestMessagesMentionOnlyExistingCommands checks that every command mentioned in an error, hint, help text or other string
-// exists.
+// Every command that an error, hint, help text or other string mentions must exist.
 func TestMessagesMentionOnlyExistingCommands(t *testing.T) {
 	t.Parallel()
 	root := documentedCommands()[0]

@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// errorOfParse drops the first result of a call.
+// errorOfParse returns only the error of a parser's two results.
 func errorOfParse[T any](_ T, err error) error { return err }
 
 // Input with a higher version must be reported as coming from a newer release. Malformed input must not.

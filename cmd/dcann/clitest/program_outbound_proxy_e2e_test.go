@@ -116,7 +116,7 @@ func checkOutboundProxy(t *testing.T, flag string, hosts ...string) {
 	const french = "did:dcann:fr:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrrqyo6vb2pd5wkvf3da"
 	accredit := "org accredit --yes --accreditation-key " + accreditation + " "
 
-	// Without the flag, or for a private address, nothing may be sent.
+	// No request may reach the proxy or the site if --proxy-all is missing, or if the site's address is private.
 	for command, want := range map[string]string{
 		accredit + outside:                 "HTTPS_PROXY is used for this address only with --proxy-all",
 		"zone status":                      "HTTPS_PROXY is used for this address only with --proxy-all",

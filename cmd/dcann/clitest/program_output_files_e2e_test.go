@@ -47,7 +47,8 @@ func TestOutputFilesSurviveFullDisk(t *testing.T) {
 		for _, row := range writers {
 			tr := f.newTrial(row)
 			for free := int64(0); free < 1<<20; free = 2*free + int64(os.Getpagesize()) {
-				// tr.run calls this callback before the command, and calls the returned function afterwards.
+				// tr.run calls this callback to fill the disk before the command, and the returned function to free it
+				// afterwards.
 				code := tr.run(fmt.Sprintf("%d free bytes", free), tr.start, func() func() {
 					filler := fillDisk(t, disk, free)
 					return func() { f.check(os.Remove(filler)) }

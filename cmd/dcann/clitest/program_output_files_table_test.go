@@ -19,8 +19,8 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// directWriters lists the source files and directories that may write files without Session.Write. Each key gives the reason for
-// the exception.
+// directWriters lists the source files and directories that may write files without Session.Write. Each key is a reason, and its
+// value is the space-separated paths that are exempt for that reason.
 var directWriters = map[string]string{
 	"it is the rule": "program/target.go",
 	"it streams to a declared target": "apps/holdercmd/vault_get.go commands/benchcmd/fill.go " +

@@ -25,8 +25,8 @@ func TestServersRejectPathsWithUnexpandedTildeOrVariable(t *testing.T) {
 	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
 	tried := 0
 
-	// The function try checks that the flag f rejects a path with "~" or "$". Each call uses the next form of path, and the next
-	// way to set a value: by flag, environment variable or config file.
+	// The function try checks that the flag f rejects a path with "~" or "$". Successive calls cycle through the forms of path
+	// above, and through three ways to set the value: flag, environment variable and config file.
 	try := func(words []string, f *pflag.Flag, prefix string) {
 		tried++
 		value := prefix + forms[tried%len(forms)]

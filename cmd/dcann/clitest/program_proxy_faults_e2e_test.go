@@ -52,8 +52,8 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 	return rules
 }
 
-// everyRequest injects six of the nine faults at every request, plus one of the other three in rotation. With the flag
-// -all-faults, all nine faults are injected at every request.
+// everyRequest is a shorter version of everyFault. It injects six of the nine faults at every request, and the other three take
+// turns. With the test flag -all-faults, it is the same as everyFault.
 func everyRequest(requests []string) []faultproxy.Rule {
 	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
@@ -97,7 +97,7 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 			tr.validate(got)
 		}
 
-		// In real time, the baseline run may have retried a request by chance, so this check applies only in virtual time.
+		// In real time, the fault-free run may include a chance retry that later runs lack. So check only in virtual time.
 		if !got.hit && isVirtual() {
 			f.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.baseline.requests, got.requests)
 		}
@@ -110,8 +110,8 @@ func (f *proxyFixture) runAction(name string, prepare func(*proxyFixture) action
 	f.t.Logf("%s: %d requests, %d faults, %d set-ups", name, len(tr.baseline.requests), len(rules), setups)
 }
 
-// repeatWith retries the action with a fault. rule.Skip is the index of the targeted request in the baseline. A retry may omit
-// some of the baseline's requests, so repeatWith identifies the target by its call site.
+// repeatWith retries the action with a fault. rule.Skip is the index of the targeted request in the fault-free run. A retry may
+// omit some of that run's requests, so repeatWith identifies the target by its call site.
 func (tr *actionTrial) repeatWith(rule faultproxy.Rule) outcome {
 	site := tr.baseline.sites[rule.Skip]
 	earlier := tr.baseline.sites[:rule.Skip]

@@ -24,8 +24,7 @@ import (
 
 // These tests run in real time, because they would hang in a synctest bubble.
 
-// In TestBulkCommandsAcceptTheSameCSVFile, a provider accepts the strands in a CSV file, and a company resolves and watches the
-// same file.
+// A provider accepts the strands in a CSV file, and a company resolves and watches the same file.
 func TestBulkCommandsAcceptTheSameCSVFile(t *testing.T) {
 	t.Parallel()
 	d := &deployment{t: t}
@@ -168,7 +167,7 @@ func TestProviderCanManageGateFromCommandLine(t *testing.T) {
 		t.Errorf("metrics/readyz has %q, %v: expected mine", text, err)
 	}
 
-	// --gone lists a folder once its passport is deactivated.
+	// "place list --gone" lists a folder once its holder's passport is deactivated.
 	f.expectGate(program.ExitOK, "[]", "place", "list", "--gone", "-o", "json")
 	f.mustRun("passport", "deactivate", "--yes", "--key", f.file("alice.pem"), alice)
 	f.until(func() error {

@@ -71,8 +71,8 @@ func TestBackupClockSkewIsNotMistakenForRollback(t *testing.T) {
 	}
 }
 
-// The backup directory is given only to the backup command, so the rolled-back server starts normally. The next backup must
-// detect the rollback.
+// The server's settings name no backup directory, so the server cannot detect at startup that its data was rolled back. The next
+// backup command, which is given the directory, must detect the rollback.
 func checkBackupNoticesNodeRollback(t *testing.T, _ string) {
 	for _, job := range []string{"--keep 1", "--changes"} {
 		c := newRealCountry(t)

@@ -9,8 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
-// TestEveryServerBehavesAsDocumented checks the behaviour that docs/reference/configuration.md promises for all
-// servers.
+// This test checks the behaviour that docs/reference/configuration.md promises for all servers.
 func TestEveryServerBehavesAsDocumented(t *testing.T) {
 	t.Parallel()
 	f := newServerFixture(t)

@@ -272,7 +272,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	}
 	c.resultOf("cluster recover --yes --config %s", s.config).expect(program.ExitRefused, "has seen backups", "--ignore-backups")
 
-	// One way out: the operator runs "cluster overrule" to declare the backups forged.
+	// The first remedy: the operator runs "cluster overrule" to declare that the newer backups are forged.
 	again := snapshot(t, s.data)
 	s.launch()
 	time.Sleep(time.Minute)
@@ -284,7 +284,7 @@ func checkNodeRollback(t *testing.T, _ string) {
 	s.start()
 	s.stop()
 
-	// The other way out: the operator accepts the loss with "cluster recover", which starts a new log.
+	// The second remedy: the operator accepts the loss with "cluster recover", which starts a new log.
 	again()
 	c.runLine("cluster recover --yes --config %s --ignore-backups", s.config)
 	c.resultOf("config check %s", s.config).expect(program.ExitOK, "!"+willHold)
@@ -351,8 +351,8 @@ func checkNamedGateRestore(t *testing.T, _ string) {
 	writeText(t, alone, string(rogue.Must(os.ReadFile(dated))))
 	g.expectGate(program.ExitUsage, "no such file", "restore", "--plan", alone+".typo")
 
-	// --timeline is required, because the restore has no other way to learn the timeline. This backup's custom file name does not
-	// include the timeline, and the gate's data directory is lost.
+	// The restore needs --timeline, because the backup's custom file name omits the timeline and the gate's data directory is
+	// lost.
 	g.expectGate(program.ExitRefused, "--timeline", "restore", own)
 	timeline := regexp.MustCompile(`Z-(\w{12})`).FindStringSubmatch(dated)[1]
 
@@ -420,7 +420,7 @@ func checkGateRollback(t *testing.T, _ string) {
 
 		g.expectGate(program.ExitRefused, "no backup was made", "backup", "--min-free", "0", "--keep", "1")
 		g.expectGate(program.ExitUsage, "--stale needs --to", "backup", "--stale")
-		g.backUp("--journal --min-free 0") // holders can still revoke
+		g.backUp("--journal --min-free 0") // allowed, because holders can still revoke grants
 		stale := filepath.Join(t.TempDir(), "stale.backup")
 		g.backUp("--stale --to " + stale)
 		held.SignalAndWait(os.Interrupt)

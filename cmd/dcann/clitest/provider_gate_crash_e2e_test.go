@@ -184,7 +184,7 @@ func TestGateSurvivesFullDisk(t *testing.T) {
 		f.check(round(1000)) // these grants stay live
 	}
 
-	// Prepare grants that have never been used. The first read with such a grant has to write a receipt, even on the full disk.
+	// Prepare grants that have never been used, because the first read under a grant must write a receipt, even on a full disk.
 	unread := func() (r gateRound) {
 		return gateRound{file: "a.txt", content: "hello", stored: true, grant: c.mustDepositGrant(), granted: true}
 	}

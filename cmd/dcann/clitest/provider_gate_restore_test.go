@@ -36,7 +36,7 @@ func TestGateRestorePicksBackupAndJournalFromDirectory(t *testing.T) {
 
 		restore := func(text string, args ...string) {
 			t.Helper()
-			f.check(os.Remove(f.dataFile("gate.db"))) // the warning about paused grants says to do this before restoring again
+			f.check(os.Remove(f.dataFile("gate.db"))) // the gate's advice for repeating a restore
 			f.expectGate(program.ExitOK, text, append([]string{"restore", "-o", "json"}, args...)...)
 		}
 		f.check(os.RemoveAll(f.dataFile("files")))
@@ -145,8 +145,8 @@ func TestGateRestoreExplainsSkippedOrDamagedBackupFiles(t *testing.T) {
 	})
 }
 
-// A fast script can do four things within one second: write the journal's last change file, stop the gate, restore it, and back
-// it up again. Even then, the old and new timelines must not overlap.
+// A fast script can stop the gate, write the journal's last change file, restore the gate and back it up again, all within one
+// second. Even then, the old and new timelines must not overlap.
 func TestGateTimelinesDoNotOverlapAfterQuickRestore(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newGateFixture(t, "")
@@ -294,7 +294,7 @@ func TestUnattendedTestRestoreFailsIfJournalIsOld(t *testing.T) {
 		}
 		expectFailure("no usable copy of the journal")
 
-		// The newest backup is damaged. The older one has fewer files, so an unattended run must not fall back to it.
+		// Damage the newest backup. An unattended run must fail, because falling back to the older backup would lose files.
 		f.check(os.Truncate(f.mustRun("backup", "list", "--newest", dir), 200))
 		expectFailure("restores the backup before it")
 	})

@@ -104,8 +104,8 @@ func TestGateReacceptsStrandsAfterSigningKeyIsStolen(t *testing.T) {
 	awaitEndpoints(abroad, 1)
 	f.check(v.gate.Load().Close())
 
-	// A minute after a strand is disclosed, a background job accepts the strand if necessary. Run those jobs now, so that they
-	// cannot mask a failure later.
+	// A minute after a strand is disclosed, a background job accepts the strand if necessary. Advance the clock and run those
+	// jobs first. Otherwise they could accept the strands later, and hide a failure to react to the stolen key.
 	v.config.Resolver.Now = func() time.Time { return time.Now().Add(time.Minute) }
 	f.start(v)
 	f.check(v.gate.Load().RunMaintenance(t.Context()))

@@ -218,7 +218,7 @@ func TestGateWithLostStoreRequiresAcceptLossFlag(t *testing.T) {
 			t.Errorf("the backup of an empty store: %s: expected it not to be called verified", output)
 		}
 
-		// The stored files are orphans now. An erasure reports any orphan whose owner is unknown.
+		// Without the database, the stored files are orphans. An erasure must report any orphan whose owner is unknown.
 		unknown := strings.Repeat("a", 26)
 		writeText(t, f.dataFile("files/a/"+unknown), "of an earlier release")
 		f.expectGate(program.ExitOK, " traceable", "file", "orphans", "--passport", alice)

@@ -20,7 +20,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 )
 
-// expectFolder makes the holder redeem an invitation code, and checks that the given strand then serves the given folder's file.
+// expectFolder makes the holder redeem an invitation code. It then checks that the strand points to the given folder, by reading
+// old.txt, whose content is the folder's name.
 func expectFolder(holder *person, code, strand, folder string) {
 	holder.t.Helper()
 	if shown := holder.mustRun("vault", "join", code); !strings.Contains(shown, " "+strand+"/old.txt") {
@@ -210,7 +211,7 @@ func TestGateCreatedByInitCanBeRestoredOnNewMachine(t *testing.T) {
 	})
 }
 
-// A failed run does no cleanup, so it leaves the same files as a run that is killed at that moment.
+// The test makes "gate invite" fail instead of killing it. A failed run does no cleanup, so both leave the same files.
 func TestInviteResumesAfterInterruption(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := goLive(t)

@@ -53,8 +53,7 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 			"--id", "p", "--provider", p.id, "--path", "p", "--visibility", "public", "--class", "Interest")
 		p.runLine("strand accept --any-path --key ./old.pem --id p " + customer).expect(program.ExitOK)
 
-		// --send-in postdates the signature. The registry rejects a signature nine minutes ahead, and accepts one five minutes
-		// ahead.
+		// --send-in dates the signature in the future. The registry rejects one dated nine minutes ahead, but accepts five.
 		p.runLine("sign --yes --key ./owner.pem --send-in 9m --out ./later ./change").expect(program.ExitOK)
 		p.runLine("submit ./later").expect(program.ExitRefused, "too early")
 

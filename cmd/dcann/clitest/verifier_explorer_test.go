@@ -91,7 +91,7 @@ func TestExplorerShowsConsistentOrganisationStatus(t *testing.T) {
 		const reason = "no &lt;b&gt;papers&lt;/b&gt;"
 		expect("Status Declined Reason "+reason, banner)
 
-		// The page shows the reason for a registry decision only next to that decision.
+		// After a rename, the old decision's reason must appear only in the history, and not next to the new status.
 		a.update(id, "--name", "Firm")
 		expect("Status Awaiting review Registry", banner, "Registry decision Declined", "Reason: "+reason+" Operation 0")
 		decide("active", "papers checked")

@@ -61,7 +61,7 @@ func TestGrantCanBeVerifiedOffline(t *testing.T) {
 		verify(huge).expect(program.ExitUsage, "huge.grant is too long for a grant", "!huge.grant: ")
 		verify(p.file("missing.json")).expect(program.ExitUsage, "missing.json", "!missing.json: open")
 
-		// "--at seal" checks the grant as of the bundle's time. The grant passes, although it has expired since then.
+		// Two days later, the grant has expired. It still passes with "--at seal", which checks it as of the bundle's time.
 		p.clockOffset = 48 * time.Hour
 		verify("--at", "seal", bundle, file).expect(program.ExitOK, "has signed it", "its key may have been removed since")
 		p.clockOffset = 0

@@ -28,8 +28,7 @@ func FormatCommandLine(args []string) string {
 	return line
 }
 
-// neverEmpty matches the names of the flags that must not be empty. Most of them name a key, a file or a
-// directory.
+// neverEmpty matches the names of the flags that must not be empty. Most of them name a key, a file or a directory.
 var neverEmpty = regexp.MustCompile(`^(.*key|kid|rotation|accreditation|undo|retire|remove|replace|stolen|strand|service|` +
 	`policy|config|ca|out|to|dir|data|ids|wallet|outbox|trust|zone|zone-root|checkpoint|sheet|licence|version|.*passphrase-file)$`)
 

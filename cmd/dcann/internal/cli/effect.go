@@ -14,7 +14,8 @@ const SideEffectAnnotation = "effect"
 
 // The values of SideEffectAnnotation.
 const (
-	// Reads marks a read-only command. The errors of such a command go through program.MarkQuotaErrorRetryable.
+	// Reads marks a read-only command. If such a command is rate-limited, its error is retryable
+	// (program.MarkQuotaErrorRetryable).
 	Reads     = "reads, and changes nothing at another party"
 	Adds      = "adds something, or makes a change that is easily redone"
 	Commits   = "gives access or makes a commitment, and can ask first"

@@ -66,9 +66,9 @@ var passedByUnits = map[string]string{
 	"keep":    "data dir",
 }
 
-// lastWins reports whether a flag may be repeated, so that a later value overrides an earlier one. The systemd backup service may
-// repeat any flag, because a per-server variable overrides $OPTIONS. That service is the only caller that passes --default-dir,
-// so lastWins recognises it by that flag.
+// lastWins reports whether a flag may be repeated, with the last value taking effect. The systemd backup service may repeat any
+// flag, so that one server's options can override the shared $OPTIONS. lastWins recognises that service by --default-dir, which
+// no other caller passes.
 func lastWins(c *cobra.Command, flag string) bool {
 	if c.Flags().Changed("default-dir") {
 		return true

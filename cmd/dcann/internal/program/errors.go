@@ -20,8 +20,8 @@ const (
 // limitedLookup tags the error of a rate-limited lookup.
 var limitedLookup = errtag.New("It is safe to repeat the command later.")
 
-// MarkQuotaErrorRetryable wraps the error of a read-only command. After a Quota error, such a command exits with ExitUnavailable,
-// because the lookup is safe to repeat. A write that exceeds a quota still exits with ExitRefused.
+// MarkQuotaErrorRetryable makes a Quota error exit with ExitUnavailable instead of ExitRefused. Use it only for the error of a
+// read-only command, which is safe to repeat.
 func MarkQuotaErrorRetryable(err error) error {
 	if errors.Is(err, registry.Quota) {
 		return limitedLookup.Wrap(err)
@@ -43,9 +43,8 @@ func ExitCode(err error) int {
 	return ExitRefused
 }
 
-// ClassifyConfigError turns an error of kind Invalid into a usage error, because the same command would fail again. A
-// full disk becomes Unavailable, because the same command succeeds once there is space. Other errors stay as
-// they are.
+// ClassifyConfigError turns an error of kind Invalid into a usage error, because the same command would fail again. A full disk
+// becomes Unavailable, because the same command succeeds once there is space. Other errors stay as they are.
 func ClassifyConfigError(err error) error {
 	switch {
 	case errors.Is(err, registry.Invalid):

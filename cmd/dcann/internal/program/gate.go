@@ -40,8 +40,8 @@ func (n *Network) StrictGateTransport(allowPrivateAddresses bool) (http.RoundTri
 // GateRequestFailedPermanently reports whether any request through a GateTransport has failed in a way that retrying cannot fix.
 func (n *Network) GateRequestFailedPermanently() bool { return n.refused.Load() }
 
-// gateTransport records permanent failures for GateRequestFailedPermanently, because gate clients keep only the text of a
-// transport error.
+// gateTransport records permanent failures for GateRequestFailedPermanently. The caller cannot recognise them from the returned
+// error, because gate clients keep only its text.
 type gateTransport struct {
 	next    http.RoundTripper
 	network *Network

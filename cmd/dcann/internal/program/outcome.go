@@ -14,8 +14,8 @@ import (
 
 // An outcome holds the events of a run that FinishCommand must report, even if the command itself succeeds.
 type outcome struct {
-	// typedTrust and typedPassphrase are true if --trust and --passphrase-file, respectively, are on the command line. Their
-	// environment variables do not set these fields, because a command may ignore a variable.
+	// These fields are true if --trust and --passphrase-file are on the command line. An environment variable does not count,
+	// because it applies to many commands, and so may be ignored.
 	typedTrust, typedPassphrase bool
 	usedPassphrase              atomic.Bool
 	unproved                    error

@@ -145,7 +145,7 @@ func (s *Session) AddOutputPath(kind OutputKind, path string, otherArgs []string
 
 	var err error
 	switch kind {
-	case ResultsFile: // this run's input list may itself be an earlier results file
+	case ResultsFile: // the input list may be an earlier results file, which must not be overwritten
 		err = s.checkNotInput(path, otherArgs...)
 	case ReadyFile, MetricsFile, SampleFile, EditedFile:
 		err = s.checkNotInput(path)

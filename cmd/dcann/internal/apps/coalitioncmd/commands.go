@@ -93,7 +93,7 @@ func membersIn(s coalition.Status) (all int) {
 	return all
 }
 
-// warnIfFew warns if n members are too few for any comparison, and reports whether it warned.
+// warnIfFew warns if n, the number of members, is below compare.MinGroupSize. It reports whether it warned.
 func warnIfFew(a *program.Session, n int) bool {
 	if n < compare.MinGroupSize {
 		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. Once this table is published, "+
@@ -103,8 +103,8 @@ func warnIfFew(a *program.Session, n int) bool {
 	return n < compare.MinGroupSize
 }
 
-// askIfFew polls the vaults for a current count of the members in the comparison, and prompts for confirmation if there are too
-// few. The prompt matters because only one table can be made for each period.
+// askIfFew polls the vaults to count the members in the comparison, and asks for confirmation if there are too few to compare.
+// Once the table of results is published, a larger one cannot replace it in the same period.
 func askIfFew(ctx context.Context, a *program.Session, o *settings.AdminClient) (asked bool, _ error) {
 	var s coalition.Status
 	if err := o.Call(ctx, http.MethodPost, pathPoll, nil, &s); err != nil || !warnIfFew(a, membersIn(s)) {

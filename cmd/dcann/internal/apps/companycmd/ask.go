@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// askFlags are the flags that describe the access which a company requests, in a request or in an offer.
+// askFlags holds the flags with which a company describes the access that it wants, in a request or an offer.
 type askFlags struct {
 	flags *pflag.FlagSet
 	grant.Ask

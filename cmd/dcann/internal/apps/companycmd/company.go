@@ -50,8 +50,8 @@ func newGrantOptions(s *program.Session) grantOptions {
 	return grantOptions{companyOptions: companyOptions{session: s}}
 }
 
-// withCompany calls the "run" function with a client that signs on behalf of the company with the given ID. The "replaced"
-// callback becomes company.Options.OnReplaced, and may be nil.
+// withCompany creates a client that signs for the company with the given ID, and passes it to the "run" callback. The optional
+// "replaced" callback is called when a grant is replaced by its successor (see company.Options.OnReplaced).
 func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replaced func(_, _ *grant.Grant),
 	run func(*company.Company) error) error {
 	key, err := a.session.Keyring().LoadSigner(a.keyFile)
@@ -82,8 +82,8 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	return run(c)
 }
 
-// withGrant calls the "run" function with two arguments: a client for the grant's company, and the newest grant in the grant
-// file. If the grant is replaced during the call, its successor is appended to the file.
+// withGrant reads the newest grant in the grant file, and passes it to the "run" callback with a client for the grant's company.
+// If the grant is replaced during the call, its successor is appended to the file.
 func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company, *grant.Grant) error) error {
 	file := a.grantFile
 	saved, err := program.ReadTextFile(file, program.MaxGrantFileSize)

@@ -26,8 +26,8 @@ import (
 // fileURL returns the URL of a file, given its strand's location.
 func fileURL(location, name string) string { return location + (&url.URL{Path: name}).EscapedPath() }
 
-// onlyLocation returns the location of the grant's only strand. If the grant has several strands, it returns an error. The
-// "instead" argument is the advice to include in that error.
+// onlyLocation returns the location of the grant's only strand. If the grant has several strands, the error lists them, and
+// advises what to do instead.
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {

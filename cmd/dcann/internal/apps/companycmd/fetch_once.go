@@ -54,7 +54,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 		return nil, err
 	}
 	advice := "look at dcann fetch receipts before you try again"
-	// No note is saved if the input is a pipe or the directory is read-only.
+	// Without a note, a rerun cannot detect this append. That happens with a very long stream, or a read-only directory.
 	if digest != "" && durable.Replace(path, note, 0o600) == nil {
 		advice = "rerunning the command adds it only if it is missing"
 	}

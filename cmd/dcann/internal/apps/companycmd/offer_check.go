@@ -67,8 +67,8 @@ func runOfferCheck(ctx context.Context, opts *offerCheckOptions) error {
 	return errors.Join(showOfferLines(s, lines), refused)
 }
 
-// servedOffers returns a company's verified record and the company's offers file. If the "path" argument is set, the file is read
-// from there. Otherwise it is fetched from the company's domain.
+// servedOffers returns a company's verified record and its offers file. It reads the file at path or, if path is empty, downloads
+// it from the company's domain.
 func servedOffers(ctx context.Context, s *program.Session, id registry.ID, path string, private bool) (grant.Party, []byte, error) {
 	party, err := provedCompany(ctx, s, id)
 	if err != nil {

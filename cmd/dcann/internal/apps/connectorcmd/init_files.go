@@ -27,7 +27,8 @@ var settingsTemplate string
 // noCompany is a placeholder line in newly generated settings. The line is replaced once the company is registered.
 const noCompany = `company: ""`
 
-// datedScopes maps each scope that "dcann connector init" offers, beyond the standard OpenID Connect scopes, to its shape.
+// datedScopes lists the scopes that "dcann connector init" offers besides those of OpenID Connect. Each maps to its shape (record
+// schema).
 var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
 	"listening": "listening", "viewing": "viewing"}
 

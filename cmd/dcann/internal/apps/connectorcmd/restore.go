@@ -147,8 +147,7 @@ func announceContacts(ctx context.Context, s *settings.Settings, rows storage.Ro
 }
 
 // webhookOrigins returns the scheme and host of each application's webhook URL. It omits the rest of the URL, which may be
-// secret. If the "applications" setting is missing or invalid, the "known" result is false. No error is returned, so that the
-// restore can continue.
+// secret. A missing or invalid "applications" setting must not stop the restore, so it yields known=false instead of an error.
 func (r *role) webhookOrigins() (origins map[string]string, known bool) {
 	entries, err := r.applications.Entries()
 	if err != nil || len(entries) == 0 {

@@ -134,7 +134,7 @@ func (r *role) addScope(e settings.YAMLEntry) error {
 	if err := r.defaults.ApplyToFlags(f); err != nil {
 		return fmt.Errorf("scope-defaults: %w", err)
 	}
-	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // a scope with only identity links ignores these two defaults
+	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // identity links need no default action or frequency
 		f.Lookup("action").Changed = false
 		f.Lookup("frequency").Changed = false
 	}
@@ -204,7 +204,7 @@ func (r *role) addApplication(e settings.YAMLEntry) error {
 }
 
 // addSecret adds the settings NAME and NAME-file to f. The returned function reads up to two secrets, one per line, from
-// whichever setting is set.
+// whichever of them the user has given.
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")

@@ -64,7 +64,7 @@ upstream's failure names the request and the expected response. The exit code is
 
 const failed = "failed"
 
-// A finding is the result of one test.
+// A finding is the result of one test of "dcann gate check".
 type finding struct {
 	Server string `json:"server"` // store, bucket or upstream
 	Test   string `json:"test"`

@@ -31,8 +31,7 @@ func (o *operator) send(ctx context.Context, path string, in admin.Request) (*ad
 	return res, program.ClassifyConfigError(err)
 }
 
-// The method call sends a request, and decodes the response into the "out" argument, which may be nil. The request is limited by
-// --timeout.
+// The method call sends a request, subject to --timeout, and decodes the response into out, which may be nil.
 func (o *operator) call(ctx context.Context, path string, in admin.Request, out any) error {
 	limited := o.client
 	limited.Timeout = o.Timeout

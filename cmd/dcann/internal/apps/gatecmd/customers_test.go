@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// breakingGate starts a fake gate. It responds to a customer list request with the entry of "answers" for the request's After
-// field. If that entry is an incomplete JSON array, the gate then aborts the connection.
+// breakingGate starts a fake gate that responds to a request for the customer list with answers[request.After]. If that text is
+// an incomplete JSON array, the gate then aborts the connection.
 func breakingGate(t *testing.T, answers map[registry.ID]string) *operator {
 	dir, err := os.MkdirTemp("", "gate") // the path of a socket must be short
 	if err != nil {

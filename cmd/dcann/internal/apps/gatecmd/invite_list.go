@@ -22,10 +22,10 @@ import (
 	"github.com/dcann/dcann/internal/text"
 )
 
-// This file implements "dcann gate invite" for a list of accounts. The command holds one batch in memory, and the whole list in a
-// listIndex. The gate detects repeated accounts, and accounts that an earlier run has invited.
+// This file implements "dcann gate invite" for a list of accounts. The command holds one batch in memory, and the whole list on
+// disk, in a listIndex. It leaves it to the gate to detect repeated accounts, and accounts that an earlier run has invited.
 
-// An account is read from one row of a list, or from several consecutive rows.
+// An account is one of the provider's accounts to invite. It takes up one row of the list, or several consecutive rows.
 type account struct {
 	Cells   []string // the cells of the account's first row
 	Request gate.InvitationRequest

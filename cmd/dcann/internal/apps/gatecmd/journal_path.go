@@ -54,9 +54,9 @@ func (r *role) lacksJournal(s *settings.Settings) bool {
 	return r.stores.store == "" && isAbsent(r.revocationsPath(s))
 }
 
-// The method forecast returns warnings about the gate's next start. It warns if the journal is missing, and otherwise calls
-// forecastHold. It does not open the store, because a running gate holds the store's lock. It therefore cannot tell whether the
-// store was just restored.
+// The method forecast returns warnings about the gate's next start: that the journal is missing, or older than the backups. It
+// cannot open the store, because a running gate holds the lock. So it warns of a missing journal even after a restore, when the
+// gate would start anyway.
 func (r *role) forecast(s *settings.Settings) []error {
 	if !r.lacksJournal(s) || isAbsent(filepath.Join(s.Service.Data, rowsFile)) {
 		return r.forecastHold(s)

@@ -167,8 +167,8 @@ func servedTimelines(journals []string) (served []string) {
 	return served
 }
 
-// testAlternative restores the plan's alternative backup, if any, into a temporary subdirectory of dir. It adds that backup's
-// recovery point to *found.
+// testAlternative tests a second backup that a real restore might choose, if the plan has one. It restores that backup into a
+// temporary subdirectory of dir, and adds the backup's recovery point to *found.
 func (o *restoreOptions) testAlternative(ctx context.Context, dir string, found *backups.TestRestoreResult) (err error) {
 	if o.plan.Alternative == "" {
 		return nil

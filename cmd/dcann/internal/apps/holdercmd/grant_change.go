@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// eachGrant finds the grants that the user's words select, calls the "do" function on each, and prints the resulting grants. It
-// continues after a failure. Each "then" function receives all the results before they are printed.
+// eachGrant calls the "do" callback on each grant that matches the user's search words, and prints the resulting grants. It
+// continues after a failure. The optional "then" callbacks receive all the results before they are printed.
 func eachGrant(ctx context.Context, s *program.Session, find func(context.Context, ...string) ([]*holder.Grant, error), words []string,
 	do func(context.Context, *holder.Grant) ([]*holder.Grant, error), then ...func([]*holder.Grant)) error {
 	found, failed := find(ctx, words...)

@@ -30,7 +30,7 @@ func walletHostFlag(c *cobra.Command) {
 		"`URL` of the wallet host that collects offers (DCANN_WALLET_URL)")
 }
 
-// listedOffers fetches all offers from the wallet host at --wallet-url. It saves the time of the response in the "host" argument.
+// listedOffers fetches all offers from the wallet host at --wallet-url. It also updates host with that server's current time.
 func listedOffers(ctx context.Context, s *program.Session, host *skew.ServerClock) ([]offers.ListedOffer, error) {
 	flag := s.Command.Flags().Lookup("wallet-url")
 	if err := s.SetFlagFromEnv(flag); err != nil {
@@ -62,7 +62,7 @@ func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.ServerClock
 	return clocks.AnnotateError(o.Verify(clocks.CorrectedTime()), "wallet host")
 }
 
-// clockReader is a RoundTripper that updates its "clock" field from each response's headers.
+// clockReader is a RoundTripper that tracks the server's clock from the headers of each response.
 type clockReader struct {
 	next  http.RoundTripper
 	clock *skew.ServerClock

@@ -229,7 +229,7 @@ command also prompts for a single file.`,
 func runVaultRm(ctx context.Context, opts *argsOptions, p *holder.Passport) error {
 	path := opts.args[0]
 	strand, name := splitVaultPath(path)
-	// Only a path without a slash deletes the strand. Otherwise "purchases/$file" would delete it whenever $file is unset.
+	// Delete the strand only if the path has no slash, so that "purchases/$file" cannot delete it when $file is unset.
 	if strand == path {
 		if err := p.Vaults.RemoveStrand(ctx, strand); err != nil {
 			return err

@@ -89,7 +89,7 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 	}
 
 	err = u.run(ctx, func(ctx context.Context, t *transfer) error {
-		if t.size < 0 { // a stream cannot be read again
+		if t.size < 0 { // a stream cannot be reread, so do not retry
 			return u.put(ctx, t)
 		}
 		return p.Vaults.RetryOnTemporaryError(ctx, func() error { return u.put(ctx, t) })
@@ -105,7 +105,7 @@ type uploads struct {
 	batch
 	strand      string
 	replace     bool            // --replace, which lets an upload delete stored records
-	taken       map[string]bool // the names already in the batch, in NFC as at a gate
+	taken       map[string]bool // names already in the batch, normalised to NFC as a gate does
 	vault       *vault.Session
 	vaultFolder string
 }
@@ -284,8 +284,8 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 
 	up := vault.Upload{Body: io.TeeReader(from, &u.batch), Size: from.size(), Type: mime.TypeByExtension(path.Ext(t.Name))}
 
-	// Hashing a huge file takes minutes, so hash an oversized file only if the vault may already have it. That is possible if the
-	// file was uploaded before the size limit was lowered.
+	// Reject an oversized file before hashing it, which may take minutes. The exception is a file that the vault may already
+	// have, from before the size limit was lowered: such a file is skipped if its hash matches.
 	if err := u.vault.Gate.CheckSize(up.Size); err != nil && up.Size != t.there.Size {
 		return err
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// maxPeek is the number of bytes of a stream that may be buffered to check that an upload deletes no stored record.
+// maxPeek is the number of bytes of a stream that checkKeepsRecords may buffer.
 const maxPeek = 64 << 20
 
-// checkKeepsRecords refuses an upload that would delete records from a monthly file.
+// checkKeepsRecords refuses to overwrite a month's file of data records with a file that lacks some of the stored records.
 func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *source) error {
 	name, ok := shape.ParseName(t.Name)
 	if u.replace || !ok || name.Month == "" {

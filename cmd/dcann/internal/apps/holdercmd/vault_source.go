@@ -75,8 +75,8 @@ func (s *source) digest() (string, error) {
 	return digestOfContent(io.NewSectionReader(s.file, 0, math.MaxInt64))
 }
 
-// The method explain returns the local cause of a failed upload, or err if there is none. The "announced" argument is the digest
-// that was sent to the vault, if any.
+// The method explain returns the local cause of a failed upload, such as a read error or a modified file. If there is none, it
+// returns err. The argument "announced" is the digest that was sent to the vault, if any.
 func (s *source) explain(err error, announced string) error {
 	if local := s.err.Load(); local != nil {
 		return *local

@@ -72,7 +72,7 @@ func openNewSheet(s *program.Session, file string) (*holder.PendingRecoverySheet
 	return next, nil
 }
 
-// warnIfUnconfirmed tells the holder, after a failure, not to rely on the new sheet. The "next" argument may be nil.
+// warnIfUnconfirmed warns the holder, if the command has failed, that the new recovery sheet (next, if any) may not work yet.
 func warnIfUnconfirmed(opts *walletRecoverOptions, next *holder.PendingRecoverySheet, err error) {
 	if err == nil || next == nil || !next.IsUnconfirmed() {
 		return

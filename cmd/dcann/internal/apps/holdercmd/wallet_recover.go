@@ -168,8 +168,8 @@ func readRecovery(ctx context.Context, s *program.Session, r *holder.RecoverOpti
 	return err
 }
 
-// chooseUndo implements holder.RecoverOptions.Choose. It lists the passport's recent changes, and picks the first change to undo.
-// The choice comes from --undo, or else from a prompt.
+// chooseUndo implements holder.RecoverOptions.Choose. It prints the passport's recent changes, and returns the earliest one that
+// the holder wants to undo. The holder chooses with --undo, or else at a prompt.
 func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.UndoableChange) (holder.ChangesToUndo, error) {
 	s := opts.session
 	undo := opts.undo
@@ -202,8 +202,8 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 }
 
 // errUndoNeeded prints the command line for each possible --undo value, and returns an error that asks the user to pick one.
-// There is no default, because a thief signs with the holder's own device key. Only the holder can tell which changes the thief
-// made.
+// There is no default, because a thief's changes are signed with the holder's own device key. Only the holder can tell them
+// apart.
 func errUndoNeeded(opts *walletRecoverOptions, changes []holder.UndoableChange) error {
 	s := opts.session
 	asksToKeep := func(arg string) bool { return strings.HasPrefix(arg, "--keep-keys") }

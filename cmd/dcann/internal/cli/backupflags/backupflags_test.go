@@ -54,8 +54,8 @@ func tempFileWith(t *testing.T, text string) string {
 func TestInvalidBackupFlagsFailBeforeContactingServer(t *testing.T) {
 	secret := newAgeIdentity(t).String()
 
-	// Each key is an error text, and its value holds the flags that cause the error. Source is empty, so a command that used it
-	// would panic.
+	// Each key is a part of the expected error, and its value holds the flags that cause it. The BackupSource is empty, so a
+	// command that tried to contact the server would panic.
 	for text, flags := range map[string][]string{
 		"needs --to or --dir":     {},
 		"give one of them":        {"--to", "-", "--dir", t.TempDir()},

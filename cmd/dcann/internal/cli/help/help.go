@@ -31,7 +31,7 @@ func AddHelpCommands(root *cobra.Command) {
 	})
 }
 
-// The synonyms map gives the alias for a command name. The aliases apply in every command group.
+// The synonyms map gives the alias for a command name, in every command group.
 var synonyms = map[string]string{"list": "ls", "ls": "list", "remove": "rm", "rm": "remove"}
 
 // addAliases gives each command in the group its synonym as an alias, unless a sibling already uses that name.
@@ -53,8 +53,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 		Args: cobra.ArbitraryArgs,
 		RunE: func(_ *cobra.Command, args []string) error {
 			c, rest, err := root.Find(args)
-			// Allow extra words after a command with DisableFlagParsing. Such a command is a placeholder for a command group that
-			// this build omits.
+			// A command group that this build omits has a placeholder, marked by DisableFlagParsing. Allow any words after it.
 			if err != nil || len(rest) > 0 && !c.DisableFlagParsing {
 				return errtag.Usagef("there is no command %q: see dcann --help%s", strings.Join(args, " "), cli.FormatCommandSuggestions(c, rest))
 			}

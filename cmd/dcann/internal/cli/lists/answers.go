@@ -17,10 +17,10 @@ type ItemResult struct {
 	Record  any           `json:"record,omitempty"` // a *wire.Record or a *resolver.Result
 	Problem *wire.Problem `json:"problem,omitzero"`
 
-	Strand    registry.Digest `json:"strand,omitzero"`    // the strand that a provider's statement refers to
-	Op        registry.OpID   `json:"op,omitzero"`        // the statement's ID
+	Strand    registry.Digest `json:"strand,omitzero"`    // the strand that was accepted or withdrawn
+	Op        registry.OpID   `json:"op,omitzero"`        // the ID of the acceptance or withdrawal
 	Path      string          `json:"path,omitzero"`      // the strand's path, if known
-	Unchanged bool            `json:"unchanged,omitzero"` // the statement was already in force
+	Unchanged bool            `json:"unchanged,omitzero"` // the acceptance or withdrawal was already in force
 
 	Shown *wire.Record `json:"-"` // nil if there is no record
 }

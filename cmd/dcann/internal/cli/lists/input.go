@@ -101,8 +101,7 @@ type Reader struct {
 	size  int64        // the current list's size in bytes; 0 if unknown
 	read  int64
 
-	// The field "offset" is the total number of lines in the earlier lists. The field "line" is the number of the last line read,
-	// counted across all lists.
+	// Line numbers run across all lists: offset counts the lines of the earlier lists, and line is the last line read.
 	offset, line int
 }
 

@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file waits once for each country's next checkpoint, so that the results for a list include very recent changes. A command
-// that resolves a single record does not wait. It sends the same request, but only to open the connection early.
+// Before a command resolves a list, it waits once for each country's next checkpoint, so that the results include very recent
+// changes. A command that resolves a single record sends the same request without waiting, only to open the connection early.
 //
 // The wait is only a convenience, and the response is ignored. If the request fails, the next lookup contacts the same nodes, and
 // reports the cause. A timeout is the only failure that matters: after a timeout, a proof of absence may be out of date.

@@ -81,12 +81,12 @@ func (p *VerifyingResolver) NewListResolveFuncWithOptions(o ListOptions) lists.R
 	}
 }
 
-// findRow looks up one row. During an outage, it retries until --retry runs out for either the failing record or its country.
+// findRow looks up one row. During an outage it retries, until the failing record or its country has been down for --retry.
 func (p *VerifyingResolver) findRow(ctx context.Context, id registry.ID, q resolver.Query, keepGoing bool) (*resolver.Result, error) {
 	began := time.Now()
 
-	// Shorten the timeout for every row, because any row may depend on an unreachable country. The row's record may have moved to
-	// that country, or name a provider in it.
+	// If any country is known to be down, use the short timeout, even for a row of another country. The row's record may have
+	// moved to the unreachable country, or name a provider in it.
 	dead := p.outages.AbandonedServers()
 	if keepGoing && len(dead) > 0 {
 		q.Silence = deadCountryTimeout

@@ -103,9 +103,9 @@ func (p *VerifyingResolver) nodesFor(file *proof.Trust) []string {
 	return strings.Split(p.session.Registry, ",")
 }
 
-// followZone refreshes the root zone. While it waits, it uses the cached zone to connect to the country of each ID in the "first"
-// argument. The request that opens each connection names no record, and its response is ignored. If the command resolves a list,
-// that request also waits for the next checkpoint.
+// followZone refreshes the root zone. To save time, it meanwhile uses the cached zone to connect to the countries of the given
+// records. The request that opens a connection names no record, and its response is ignored. If the command resolves a list, that
+// request also waits for the next checkpoint.
 func (p *VerifyingResolver) followZone(ctx context.Context, first []registry.ID) (*federation.Follower, error) {
 	s := p.session
 	stored := s.CachedZoneFollower()
@@ -176,8 +176,8 @@ func (p *VerifyingResolver) Resolve(ctx context.Context, id registry.ID, retryFo
 
 var cacheUnusable = errtag.New("Check that directory's owner and free space, or name another directory with --wallet.")
 
-// The method outcome converts a lookup error into a user-facing error. The "current" argument says whether the result includes
-// every acknowledged write.
+// The method outcome converts a lookup error into a user-facing error. If current is false, the result may lack recently
+// acknowledged writes, so a missing record is reported as stale rather than absent.
 func (p *VerifyingResolver) outcome(r *resolver.Result, err error, current bool) (*resolver.Result, error) {
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {

@@ -51,8 +51,8 @@ func VerifyRegistryCheckpointIfAvailable(ctx context.Context, s *program.Session
 	return err
 }
 
-// FetchRecord fetches a record from c. If --trust is on the command line, it verifies the record against the log. No proof covers
-// the position and time of an organisation's status, so those two fields remain unverified.
+// FetchRecord fetches a record from c. If --trust is on the command line, it verifies the record against the log. Two fields
+// remain unverified, because no proof covers them: Position, and Organisation.Since.
 func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id registry.ID) (wire.Record, error) {
 	if !s.IsFlagOnCommandLine("trust") {
 		return c.Record(ctx, id)
@@ -63,8 +63,8 @@ func FetchRecord(ctx context.Context, s *program.Session, c *client.Client, id r
 	}
 
 	stated, err := c.Record(ctx, id)
-	// The registry's response adds the two unverified fields. Ignore the response if it is an error or has a different head, for
-	// example because the record is in another country.
+	// Copy the two unverified fields from the registry's plain response. Skip that if the request failed or returned a different
+	// head, for example because the record is in another country.
 	if err != nil || stated.Head != proved.Head {
 		return proved, nil
 	}

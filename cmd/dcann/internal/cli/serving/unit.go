@@ -57,7 +57,7 @@ the user dcann, that is the default instead.`,
 			u.User = *user
 		}
 		u.Arguments = settings.QuoteSystemdArgs(append(strings.Fields(words), "--config", file)...)
-		// A unit with a watchdog quotes only the file name, because scripts match on that form.
+		// In a unit with a watchdog, quote only the file name, because scripts search such units for that exact form.
 		if u.Watchdog > 0 {
 			u.Arguments = words + " --config " + settings.QuoteSystemdArgs(file)
 		}

@@ -112,8 +112,8 @@ func (c *Change) DraftAndSubmit(ctx context.Context, draftOperation DraftFunc) (
 	return SignAndSubmit(ctx, c.Session, Submission{Key: key, RecordID: id, Sign: sign})
 }
 
-// PreviewAndConfirm shows a draft's effects and asks for approval. It does neither if the key may not sign the draft, because the
-// registry will reject that draft.
+// PreviewAndConfirm shows a draft's effects and asks for approval. It skips both steps if the key is not allowed to sign the
+// draft, because the registry will reject the draft anyway.
 func (c *Change) PreviewAndConfirm(ctx context.Context, signCtx Context, d *wallet.Draft) error {
 	record := signCtx.Inventory.History.InForce()
 	if d.Act != registry.Recover && !record.Entitled(signCtx.Key.Public().Multikey()) {
@@ -137,8 +137,7 @@ func (c *Change) PreviewAndConfirm(ctx context.Context, signCtx Context, d *wall
 	return c.ConfirmEffects(ctx, e)
 }
 
-// writeUnsigned calls the "next" function to draft an operation, and writes the draft to a file for "dcann sign". It sends
-// nothing.
+// writeUnsigned drafts an operation by calling next, and writes the draft to a file for "dcann sign". It sends nothing.
 func (c *Change) writeUnsigned(ctx context.Context, next DraftFunc) error {
 	s := c.Session
 	id, err := program.ParseID(c.Record)

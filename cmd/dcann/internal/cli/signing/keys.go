@@ -11,8 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each argument is [ID=]FILE or
-// [ID=]MULTIKEY.
+// AddKeys adds the keys of --grant-key, --auth-key or --sign-key to a new record. Each keySpec is [ID=]FILE or [ID=]MULTIKEY.
 func AddKeys(s *program.Session, r *registry.Record, use registry.Use, keySpecs []string) error {
 	return addKeys(s, r, nil, KeyAddition{Use: use, Args: keySpecs})
 }
@@ -52,7 +51,7 @@ type KeyEdit struct {
 	Add            []KeyAddition
 }
 
-// KeyAddition holds the arguments of AddKeys.
+// KeyAddition describes keys to add for one use, as in AddKeys.
 type KeyAddition struct {
 	Use  registry.Use
 	Args []string

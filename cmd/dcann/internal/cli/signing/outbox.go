@@ -42,9 +42,8 @@ func openOutbox(ctx context.Context, s *program.Session, sub Submission) (*walle
 	return b, nil
 }
 
-// findOutbox opens the named outbox. The outbox is in the --outbox directory if that flag is set, and otherwise next to the key
-// file. If the key is stored in the wallet, or the key file's directory is read-only, the default is the wallet directory
-// instead.
+// findOutbox opens the named outbox, in the --outbox directory if that flag is set. By default the outbox is next to the key
+// file. It is in the wallet directory instead if the key is stored there, or if the key file's directory is read-only.
 func findOutbox(ctx context.Context, s *program.Session, key keyring.Signer, name string) (*wallet.Outbox, error) {
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })

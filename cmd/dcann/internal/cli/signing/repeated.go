@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// orEarlierCreate returns an earlier create operation if the same organisation record was registered before. Otherwise it returns
-// the new create operation l. When the earlier operation is resubmitted, the registry returns the original result and creates no
-// second organisation.
+// orEarlierCreate prevents an organisation from being registered twice. It returns the new create operation l, unless the same
+// record was registered before. In that case it returns the earlier operation, for which the registry repeats its original
+// result.
 func orEarlierCreate(ctx context.Context, s *program.Session, c *client.Client, l wallet.Letter) (wallet.Letter, error) {
 	create, err := registry.ParseOperation([]byte(l.Object))
 	if err != nil {

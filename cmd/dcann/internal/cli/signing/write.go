@@ -166,8 +166,8 @@ func NewWallet(s *program.Session) *wallet.Wallet {
 	}
 }
 
-// onUnsavedStrand handles a private strand that cannot be saved in the wallet directory. It normally returns an error, which
-// stops the strand from being sent. If --yes is set and --wallet is not, it only prints a warning.
+// onUnsavedStrand is called if a private strand cannot be saved in the wallet directory. It returns an error, so that the strand
+// is not sent. With --yes it only warns, unless the user has chosen the directory with --wallet.
 func onUnsavedStrand(s *program.Session, d registry.Disclosure, cause error) error {
 	flags := s.Command.Flags()
 	refusal := errtag.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+

@@ -107,8 +107,8 @@ func (e *editor) apply(c KeyChange) error {
 			"a removed one does not", c.Remove[i])
 	}
 
-	// Only keys retired by an earlier operation can be dropped to make room. A key that is retired and dropped in the same
-	// operation would be treated as stolen.
+	// If the record has too many keys, makeRoom drops retired ones. List the candidates before this change retires any more,
+	// because a key that is retired and dropped in the same operation would count as stolen.
 	retired := slices.DeleteFunc(slices.Clone(e.Keys), func(k registry.Key) bool { return k.Retired == nil })
 	if err := each(c.Remove, e.remove); err != nil {
 		return err

@@ -22,7 +22,7 @@ import (
 
 const testProvider = registry.ID("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")
 
-// The registry must accept the operations that the generator writes by hand, signatures included.
+// The generator builds operations without package registry, so check that the registry accepts them and their signatures.
 func TestGeneratedPassportsPassRegistryValidation(t *testing.T) {
 	t.Parallel()
 	people := &population{seed: "test", country: "xz", provider: testProvider}
@@ -232,8 +232,8 @@ func BenchmarkAppendCreate(b *testing.B) {
 	b.ReportMetric(float64(len(op)), "bytes/op")
 }
 
-// At a low rate, most connections' next request is due long after the run ends. The target has no address, so each request fails
-// immediately.
+// At a low rate, most connections' next request is due long after the end of the run, which must not wait for them. The target
+// has no address, so each request fails immediately.
 func TestLowRateBenchmarkEndsOnTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

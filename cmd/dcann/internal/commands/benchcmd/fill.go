@@ -35,7 +35,7 @@ func (r *fillReport) text(w io.Writer) {
 	fmt.Fprintf(w, "%d passports, %d of them new, in %.1f s: %.0f a second\nprovider %s\n", r.Passports, r.New, r.Seconds, r.PerSecond, r.Provider)
 }
 
-// A fill is one run of "dcann bench fill". The fields below the "file" field are safe for concurrent use.
+// A fill is one run of "dcann bench fill".
 type fill struct {
 	app    *program.Session
 	target host

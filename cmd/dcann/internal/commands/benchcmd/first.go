@@ -65,8 +65,7 @@ started, or since --since.`,
 	return c
 }
 
-// awaitFirst repeats a request every 2 ms until it succeeds. A node that is still starting refuses the
-// connection or answers 503.
+// awaitFirst repeats a request every 2 ms until it succeeds. A node that is still starting refuses the connection or answers 503.
 func awaitFirst(ctx context.Context, target host, path string) error {
 	conn := newConnection(target)
 	defer conn.close()

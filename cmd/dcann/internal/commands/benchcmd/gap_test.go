@@ -13,8 +13,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-// The function under test finds the longest pause after an acknowledged write, in a run of 100 ms. Each row has the times of the
-// acknowledgements, and then the expected pause and its start.
+// Each case gives the times at which writes were acknowledged in a run of 100 ms, then the longest gap and its start.
 func TestBenchmarkFindsLongestGapBetweenWrites(t *testing.T) {
 	t.Parallel()
 	const ms = time.Millisecond

@@ -113,7 +113,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	for k := 0; ctx.Err() == nil; k++ {
 		turn := i + k*l.conns
 		if length > 0 && l.dueAfter(turn) >= length {
-			// Sleep until the schedule ends, so that the reported rate is right.
+			// Wait for the scheduled end, because a run that ended early would report too high a rate.
 			timeutil.Sleep(ctx, length-time.Since(start))
 			break
 		}

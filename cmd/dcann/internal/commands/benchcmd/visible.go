@@ -79,7 +79,7 @@ type visibility struct {
 
 	ack        []time.Duration
 	everywhere []time.Duration
-	seen       [][]time.Duration // by node
+	seen       [][]time.Duration // for each node, the time until it showed each change
 	report     visibleReport
 	mu         sync.Mutex // guards report.Reads, report.ReadsRefused and report.FirstRefusal
 }
@@ -228,8 +228,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 
 var endpointMember = []byte(`"endpoints":`)
 
-// The method await polls one node until the passport's strand has an endpoint. If the "shown" argument is false, it polls until
-// the strand has none.
+// The method await polls one node until the passport's strand has an endpoint (shown is true), or has none (shown is false).
 func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	conn := newConnection(node)
 	defer conn.close()

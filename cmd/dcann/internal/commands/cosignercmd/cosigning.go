@@ -42,8 +42,7 @@ func (p *cosigning) loadKey(a *program.Session) error {
 	return program.ClassifyConfigError(err)
 }
 
-// loadOwnKey calls loadKey. It then sets up the marker file that shows that the server has run before, using the public key to
-// identify the server.
+// loadOwnKey calls loadKey, and then configures the marker file that records that a server has run with this key before.
 func (p *cosigning) loadOwnKey(s *settings.Settings) error {
 	if err := p.loadKey(s.Session); err != nil {
 		return err

@@ -71,8 +71,8 @@ func showLoadedCertificates(ctx context.Context, op *admin) error {
 		return err
 	}
 
-	// An unresponsive member still gets a row. Users compare this list with the output of --dir. Without the row, they might not
-	// notice that the directory lacks this member's certificate.
+	// List an unresponsive member too. Users compare this list with the output of --dir, to find members whose certificate is
+	// missing from that directory.
 	loaded := certificates{}
 	var silent []string
 	for _, member := range o.Nodes {

@@ -41,7 +41,7 @@ func runCheckWithout(ctx context.Context, op *admin, typed []string) error {
 	})
 }
 
-// awaitMajorityWithout retries majorityWithout until --retry expires. After errOldReports, it retries even beyond that limit.
+// awaitMajorityWithout retries majorityWithout until --retry expires. It always retries errOldReports, whatever --retry says.
 func (o *admin) awaitMajorityWithout(ctx context.Context, names []string) ([]string, error) {
 	began := time.Now()
 	policy := o.app.RetryPolicy(func(err error) (bool, time.Duration) {

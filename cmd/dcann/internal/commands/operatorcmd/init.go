@@ -203,8 +203,7 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
 }
 
-// showPlan prints what was written, and the commands to run next. The "asked" argument is the file that those commands pass as
-// --config.
+// showPlan prints what was written, and the commands to run next. Those commands pass the file "asked" as --config.
 func showPlan(a *program.Session, d *provision.ClusterDir, plan []provision.Node, asked string) error {
 	type written struct {
 		Name    string `json:"name"`

@@ -158,7 +158,7 @@ func confirmRemoval(ctx context.Context, op *admin, name string) error {
 	works := func(n wire.NodeStatus) bool {
 		return n.Name == name && (n.Healthy || o.Leader == "" && n.Unreachable == "") // without a leader, no member is reported healthy
 	}
-	if len(voters) < 2 || !slices.ContainsFunc(voters, works) { // the node refuses to remove the last voter
+	if len(voters) < 2 || !slices.ContainsFunc(voters, works) { // no prompt for the last voter, whose removal fails
 		return nil
 	}
 	return cli.ConfirmDestructiveAction(ctx, op.app, "%s is a working voter. Without it, the cluster has %s, and dcann cluster recover refuses its data",

@@ -217,8 +217,8 @@ revoke, raise an organisation's epoch or sign a policy.`,
 			return errtag.Usagef("--key %s is a restricted key, and cannot sign a policy: use an unrestricted one", keyFile)
 		}
 
-		// The check for dropped or promoted keys compares with this copy. With --successor, the copy already lacks the old keys,
-		// so the operator need not list them in --withdraw.
+		// named.apply compares the new policy with this copy, to find dropped or promoted keys. The copy is made after
+		// --successor has removed the old keys, so that the operator need not list them in --withdraw.
 		kept := p
 		p.Version++
 		if f.Changed("accreditation") {

@@ -23,9 +23,8 @@ func (n *namedKeys) add(f *pflag.FlagSet) {
 	f.StringSliceVar(&n.promote, "promote", nil, "restricted keys to give all rights: key files or Multikeys")
 }
 
-// apply withdraws and promotes the named keys in the next policy. It leaves a key list alone if --accreditation or --service has
-// replaced that list. It fails if the next policy drops or promotes a key that --withdraw or --promote does not name. It also
-// fails if one of those two flags names a key that stays unchanged.
+// apply edits the next policy according to --withdraw and --promote, except for a key list that --accreditation or --service has
+// replaced. It then requires the two flags to name exactly the keys that the next policy drops or promotes.
 func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *registry.Policy) error {
 	withdraw, _, err := a.Keyring().ResolveRotationKeys(n.withdraw)
 	if err != nil {
@@ -55,9 +54,9 @@ func (n *namedKeys) apply(a *program.Session, f *pflag.FlagSet, current, next *r
 	return refuseUnnamed(a, without(dropped, withdraw), without(promoted, promote), without(restrictedKeys(current), next.Service))
 }
 
-// refuseUnnamed returns an error if there are dropped or promoted keys that the operator did not name in --withdraw or --promote.
-// It prints one command line that keeps the keys, and one that confirms the change. The "unlisted" argument holds the restricted
-// keys that are missing from the next policy's service keys.
+// refuseUnnamed returns an error if the policy drops or promotes keys that --withdraw or --promote does not name. It prints two
+// command lines: one that keeps the keys, and one that confirms the change. The argument "unlisted" holds the currently
+// restricted keys that the next policy omits from Service.
 func refuseUnnamed(a *program.Session, dropped, promoted, unlisted []jws.Multikey) error {
 	if len(dropped)+len(promoted) == 0 {
 		return nil

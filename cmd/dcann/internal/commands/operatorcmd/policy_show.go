@@ -51,8 +51,8 @@ type shownPolicy struct {
 	Signer jws.Multikey `json:"signer"`
 }
 
-// parsePolicy parses a policy of any version, and verifies its signature with the key named in its header. For the first policy,
-// a valid signature also proves that the key was authorised. For a later policy, it does not.
+// parsePolicy parses a policy of any version, and verifies its signature with the key named in its header. Only for the first
+// policy does that prove that the key was authorised. A later policy's signer is authorised by the previous policy.
 func parsePolicy(text []byte) (*registry.Policy, jws.Multikey, error) {
 	msg, err := jws.Parse(text, registry.MaxStatement)
 	if err != nil {

@@ -72,8 +72,8 @@ func lastStaleBackup(files backups.Catalog, ownSeries string) (_ backups.Backup,
 }
 
 // timelineAhead returns a timeline whose backups have entries that the surviving node lacks. As in Raft, a timeline with a higher
-// term is ahead even if its index is lower. timelineAhead skips the ancestors of the survivor's timeline. It also skips every
-// timeline whose backups are older than the backups of the survivor's timeline.
+// term is ahead even if its index is lower. Two kinds of timeline are ignored: ancestors of the node's own timeline, and
+// timelines whose backups are older than those of its own.
 func timelineAhead(timelines []backups.Timeline, survivor node.SurvivorInfo) (_ backups.Timeline, found bool) {
 	own := restore.CurrentTimelineID(survivor.Timelines)
 	lineage := restore.TimelineIDs(survivor.Timelines)

@@ -134,8 +134,8 @@ func (o *restoreOptions) complete(a *program.Session, c *cobra.Command, args []s
 	if o.ignoreDir && len(args) == 0 {
 		return config, errtag.Usagef("--ignore-backup-dir needs another SOURCE: name the directory, the bucket or the backup to restore")
 	}
-	// Like --ignore-backup-dir, a scheduled test restore does not search backup-dir for changes later than its source. It checks
-	// the age of the backups instead.
+	// A restore normally searches backup-dir for changes later than its source. A scheduled test restore skips that search, and
+	// checks the age of the backups instead.
 	if o.ignoreDir || o.TestRestore.Unattended {
 		o.BackupDir = ""
 	}

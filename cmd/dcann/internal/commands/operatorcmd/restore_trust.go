@@ -54,8 +54,8 @@ func (o *restoreOptions) trustOf(a *program.Session, config node.Config) (restor
 
 func asksWitnesses(config node.Config) bool { return config.Witnesses != "" || config.ZoneRoot != "" }
 
-// readLogKeys returns the keys of all logs in a trust file, including logs that have ended. The value is the path of the file. It
-// may also be a comma-separated list of log keys.
+// readLogKeys returns the keys of all logs in a trust file, including logs that have ended. Its argument is the file's path, or
+// else a comma-separated list of log keys.
 func readLogKeys(value string) (keys []string, hasQuorum bool, _ error) {
 	keys = strings.Split(input.CleanToken(value), ",")
 	if _, err := note.NewVerifier(keys[0]); err == nil {

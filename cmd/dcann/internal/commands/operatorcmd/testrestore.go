@@ -21,9 +21,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// runTestRestore restores a backup into a scratch directory, and verifies the restored state. The "original" argument holds the
-// real node's settings, and may be zero. The restored copy inherits only the country from those settings, but the restore still
-// trusts the real node's keys.
+// runTestRestore restores a backup into a scratch directory, and verifies the restored state. The real node's settings are in
+// original, which may be zero. The restore trusts that node's keys, but the restored copy inherits no setting except the country.
 func runTestRestore(ctx context.Context, a *program.Session, o *restoreOptions, original node.Config) error {
 	return o.TestRestore.Run(ctx, original.Data, func(ctx context.Context, dir string) (none backups.TestRestoreResult, _ error) {
 		scratch, err := nodeconfig.ParseConfig(strings.NewReader("data: .\nadmin: off\n"), filepath.Join(dir, "node.yaml"))

@@ -250,7 +250,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key keyring.Signer, as
 func (o *accreditOptions) approve(asked *accreditation.Application, e *accreditation.Entry) (d accreditation.Decision, _ error) {
 	s := o.session
 	unreviewed := o.prompt.Session.Yes && o.unsigned == ""
-	// With --yes, a first application has no changes to show, so print only its summary later, with the result.
+	// With --yes, nobody reviews a first application here, so print only a summary of it, later, with the result.
 	if unreviewed && asked.IsFirstApplication() && !asked.IsUnsubmittedUpdate() {
 		o.confirmed = asked.Summary()
 	} else {

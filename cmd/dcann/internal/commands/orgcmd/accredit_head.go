@@ -17,11 +17,11 @@ import (
 // captures the DID's prefix, so that callers can skip DIDs.
 var opIDPattern = regexp.MustCompile(`(dcann(?::|%3a)[a-z]{2}(?::|%3a))?(bciq[a-z0-9]*)`)
 
-// reviewedHeads returns the operation IDs in the row that identify the reviewed version of the record. The caller requires each
-// ID to equal the record's current head. The result "lost" is true if the row should contain an ID but does not.
+// reviewedHeads returns the operation IDs in the row that identify the reviewed version of the record. The result "lost" is true
+// if the row should contain such an ID but does not.
 //
-// If there is no head column, reviewedHeads returns every operation ID in the row. Requiring only one of them to match would be
-// unsafe, because an applicant controls the contact cell, and could fill it with the ID of a change signed in advance.
+// If there is no head column, it returns every operation ID in the row, and the caller requires all of them to equal the record's
+// current head. One match would not be enough: an applicant could put the ID of a change signed in advance in the contact cell.
 func reviewedHeads(columns []string, row table.Row) (heads []string, lost bool) {
 	if i := headColumn(columns, row); i >= 0 {
 		heads = opIDsIn(row.Cell(i))
@@ -51,7 +51,7 @@ func headColumn(columns []string, row table.Row) int {
 	}
 
 	for i, heading := range columns {
-		// A spreadsheet that separates cells with semicolons may have appended another heading to this cell.
+		// A spreadsheet that separates cells with semicolons may have turned the heading into "head;notes".
 		heading, _, _ = strings.Cut(heading, ";")
 		if !strings.EqualFold(input.TrimSpaceAndQuotes(heading), accreditation.HeadColumn) {
 			continue

@@ -66,8 +66,7 @@ type acceptOptions struct {
 	keyFile, kid, provider, strandColumn string
 	accepted                             bool // false for withdraw
 
-	// --path and --path-column enable the path check even if their value is empty. An unset variable in a script must not disable
-	// the check.
+	// An empty --path or --path-column still enables the path check, so that an unset shell variable cannot disable it.
 	path, pathColumn       string
 	hasPath, hasPathColumn bool
 	anyPath                bool

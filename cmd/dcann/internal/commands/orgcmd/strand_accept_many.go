@@ -37,7 +37,7 @@ const (
 	maxRateLimitWait = time.Minute                     // how long a rate-limited statement is retried
 )
 
-// The type accepting signs and sends the statements for a list. It is safe for concurrent use.
+// The type accepting signs and sends the acceptances or withdrawals ("statements") for a list. It is safe for concurrent use.
 type accepting struct {
 	session   *program.Session
 	opts      *acceptOptions

@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// This file processes one row of a list: it finds the strand, checks the strand's path, and sends a statement. Nothing is sent if
-// an identical statement is already in force.
+// This file processes one row of a list: it finds the strand, checks the strand's path, and sends a statement (an acceptance or a
+// withdrawal). Nothing is sent if an identical statement is already in force.
 
 var errNoProvider = errtag.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
@@ -27,8 +27,8 @@ var errNoProvider = errtag.Usagef("the strand is given by its digest, which does
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult, error) {
 	done, err := s.sendWithRetry(ctx, it, true)
 	if errors.Is(err, registry.NotFound) || errors.Is(err, registry.Conflict) {
-		// The strand may have changed since the last seal, or a duplicate row may have been submitted first. Retry with the
-		// current record instead of the published one.
+		// The first attempt used the published record, which may be outdated. Or a duplicate row may have been submitted first.
+		// Retry with the current record.
 		done, err = s.sendWithRetry(ctx, it, false)
 	}
 
@@ -48,8 +48,8 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.ItemResult
 	return lists.FailedResult(it.Text, err), nil
 }
 
-// strandLimit returns the quota error in err if the per-strand limit was exceeded. It recognises that error by its Head field,
-// which the per-address rate limit does not set. For that limit and all other errors, strandLimit returns nil.
+// strandLimit returns the quota error in err if the limit for a single strand was exceeded, and otherwise nil. The per-address
+// rate limit is a quota error too, but has no Head field.
 func strandLimit(err error) error {
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.Kind == registry.Quota && e.Head != "" {
 		return e
@@ -70,8 +70,8 @@ func (s *accepting) sendWithRetry(ctx context.Context, it lists.Item, published 
 	return retry.Do(ctx, policy, func() (lists.ItemResult, error) { return s.send(ctx, it, published) })
 }
 
-// The method send signs and sends the statement for one row. If the "published" argument is true, the strand may be read as of
-// the last seal.
+// The method send signs and sends the statement for one row. If published is true, it may read the strand from the published log,
+// which can lag behind the current record.
 func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (lists.ItemResult, error) {
 	strand, err := s.strandOf(ctx, it, published)
 	if err != nil {

@@ -93,8 +93,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	var remedies []string
 	var endsAccreditation bool
 	var domain string // the new domain, if it changes
-	// The variable "probed" holds the last URL that was probed. This avoids a second probe when the record changes and the edit
-	// runs again.
+	// The edit runs again if the record changes meanwhile. Remember the last URL that was probed, so as not to probe it twice.
 	var probed string
 	var notes []string // printed only after the registry accepts the change
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) (err error) {
@@ -157,7 +156,7 @@ func (o *updateOptions) requireChange() error {
 	return nil
 }
 
-// notesBeforeSigning returns the advice for a change that was written to a file.
+// notesBeforeSigning returns the advice for a change that --unsigned has written to a file, to be signed offline.
 func notesBeforeSigning(remedies []string, endsAccreditation bool) (notes []string) {
 	for _, remedy := range remedies {
 		notes = append(notes, "once this change is signed and submitted, "+remedy)

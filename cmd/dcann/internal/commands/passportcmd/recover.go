@@ -71,8 +71,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		}
 		unnamed := func(op registry.EffectiveOperation) bool { return at.Inventory.EffectsOf(op.Seq).HasUnknownStrand() }
 		if slices.ContainsFunc(able, unnamed) && opts.change.Unsigned == "" {
-			// The private strands are needed only for their names, so ignore errors. The fetch fails if a thief has removed the
-			// key.
+			// Ignore errors, because only the private strands' names are needed. The fetch fails if a thief has removed the key.
 			_ = at.Inventory.FetchPrivateStrands(ctx, at.Client, at.Key)
 		}
 		if undo == "" {

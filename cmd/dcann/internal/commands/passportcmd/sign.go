@@ -119,7 +119,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 		return err
 	}
 
-	// A registry rejects an operation that retires a key until the operation's timestamp has passed, so postdate it less.
+	// An operation that retires a key cannot be submitted before its timestamp, so date it a little earlier than --send-in says.
 	if walletdir.RetiresKeyAtIssueTime(u.Draft.Content) {
 		opts.sendIn = max(0, opts.sendIn-time.Duration(u.Policy.MaxClockSkew)*time.Second/2)
 	}
@@ -185,7 +185,7 @@ func saySigned(s *program.Session, from, until time.Time, out string) {
 		cmp.Or(out, "FILE"))
 }
 
-// sayHandIn replaces saySigned for an update that changes an organisation's identity. The command is offline and cannot tell
+// sayHandIn prints how to submit an update that changes an organisation's identity. The command is offline and cannot tell
 // whether the organisation is accredited, so it prints advice for both cases.
 func sayHandIn(s *program.Session, op *registry.Operation, from, until time.Time, out string) {
 	file := cmp.Or(out, "FILE")

@@ -32,8 +32,8 @@ func (c *KeysToKeepFlags) AddFlags(f *pflag.FlagSet) {
 
 func (c *KeysToKeepFlags) dropsKeys() bool { return len(c.Rotation)+len(c.Remove) > 0 }
 
-// EditKeys applies --rotation and --remove to r, and then adds the given keys. The record r is the next version after the given
-// history.
+// EditKeys applies --rotation and --remove to r, and then adds the given keys. r is the new version of the record, and history
+// holds the earlier ones.
 func (c *KeysToKeepFlags) EditKeys(s *program.Session, history *registry.Replay, r *registry.Record, additions ...signing.KeyAddition) error {
 	rotation, _, err := s.Keyring().ResolveRotationKeys(c.Rotation)
 	if err != nil {
@@ -45,9 +45,9 @@ func (c *KeysToKeepFlags) EditKeys(s *program.Session, history *registry.Replay,
 	return program.ClassifyConfigError(signing.EditKeys(s, r, history.Operations(), signing.KeyEdit{Remove: c.Remove, Add: additions}))
 }
 
-// EditRecoveryDraft calls EditKeys on a draft that undoes operations. The draft may restore a rotation key that signed one of
-// those operations. The user must then choose whether to keep that key, and whether to keep the other keys in Record.Keys.
-// EditRecoveryDraft fails if the flags do not state that choice.
+// EditRecoveryDraft calls EditKeys on a draft that undoes operations. If the draft restores a rotation key that signed one of
+// those operations, a thief may have that key. EditRecoveryDraft then fails unless the flags say whether to keep that key, and
+// whether to keep the keys in Record.Keys.
 func (c *KeysToKeepFlags) EditRecoveryDraft(s *program.Session, history *registry.Replay, d *wallet.Draft,
 	additions ...signing.KeyAddition) error {
 	signers := wallet.RestoredSigners(history, d)
@@ -67,9 +67,8 @@ func (c *KeysToKeepFlags) EditRecoveryDraft(s *program.Session, history *registr
 	return c.RejectCompromisedKeys(s, d.Record, signers, listed)
 }
 
-// RejectCompromisedKeys returns an error if r keeps possibly compromised keys and --keep-keys was not given. The rotation keys in
-// undoneSigners may be compromised, because they signed the undone changes. A key in suspectKeys causes the error only if r still
-// allows that key to sign.
+// RejectCompromisedKeys returns an error if r keeps a key that may be compromised, unless --keep-keys was given. Such keys are
+// the rotation keys that signed the undone changes (undoneSigners), and any of suspectKeys that can still sign for r.
 func (c *KeysToKeepFlags) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
 	suspectKeys []registry.Key) error {
 	if c.Keep {

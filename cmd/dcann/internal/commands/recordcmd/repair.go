@@ -116,8 +116,9 @@ func runRepair(ctx context.Context, change *signing.Change, choice KeysToKeepFla
 	return s.ReportSuccess(map[string]any{"id": id, "repaired": true}, "%s is repaired", id)
 }
 
-// checkRepaired is called when nothing is left to sign. It returns an error if some losses from the restore are still unrepaired.
-// That can happen after a recovery or "dcann passport check --accept", because both replace the saved proof that showed the loss.
+// checkRepaired is called when a repair finds nothing left to sign. It returns an error if a change that the restore lost is
+// still missing. A repair can overlook such a loss after a recovery or "dcann passport check --accept", because both replace the
+// saved proof that showed it.
 func checkRepaired(s *program.Session, id registry.ID, t wallet.Proved) error {
 	if err := revivedSheet(s, id, t); err != nil {
 		return err

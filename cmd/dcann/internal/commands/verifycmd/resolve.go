@@ -33,8 +33,8 @@ func (r *resolveFlags) addTrust(s *program.Session, f *pflag.FlagSet) {
 	s.Zone.AddTo(f)
 }
 
-// The method prover creates the VerifyingResolver by calling the "open" function, which wraps proving.New or proving.NewForList.
-// If responses should not be verified, the method returns cli.ErrNoTrustFile.
+// The method prover creates a VerifyingResolver with the "open" callback, and applies --hint to it. With --unverified it returns
+// cli.ErrNoTrustFile instead, so that the caller behaves as if there were no trust file.
 func (r *resolveFlags) prover(s *program.Session, open func() (*proving.VerifyingResolver, error)) (*proving.VerifyingResolver, error) {
 	var hint registry.Country
 	if r.hint != "" {

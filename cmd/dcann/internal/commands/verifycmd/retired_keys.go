@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// unlistedSigner describes the signing key if verification failed because the trust file does not list that key. For any other
-// failure it returns "". The result is only for the error message. The key stays untrusted even if the bundle is old, because a
-// thief with the key could put any date in the bundle.
+// unlistedSigner describes the key that signed a bundle, if verification failed because the trust file does not list that key.
+// Otherwise it returns "". The key may simply have been retired since the bundle was made, but it must stay untrusted: a thief
+// with the key could put any date in a bundle.
 func unlistedSigner(b *proof.Bundle, trust *proof.Trust, refusal error) string {
 	checkpoint, err := b.Checkpoint()
 	if err != nil {

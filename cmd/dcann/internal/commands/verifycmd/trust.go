@@ -78,7 +78,7 @@ type logDescription struct {
 func runTrust(ctx context.Context, opts *trustOptions) error {
 	s := opts.session
 	var old []byte
-	// Load the file even if --from is empty, so that an unset shell variable causes an error.
+	// An empty --from must cause an error, because it may come from an unset shell variable.
 	if s.Command.Flags().Changed("from") {
 		file, err := proving.LoadTrustFile(opts.from)
 		if err != nil {

@@ -98,8 +98,8 @@ type quorums struct {
 }
 
 // ownIsWeaker reports whether some set of witnesses is a quorum in the operator's trust file, but not in the registry's. It
-// combines the witnesses chosen so far with each subset of the remaining witnesses. The two files may name a witness differently.
-// ownSigned holds the chosen witnesses under the operator's names, and statedSigned holds them under the registry's names.
+// recursively adds each subset of rest to the witnesses chosen so far. The two files may name a witness differently, so the
+// chosen set is kept twice: ownSigned has the operator's names, and statedSigned has the registry's.
 func (q quorums) ownIsWeaker(rest []proof.Witness, ownSigned, statedSigned map[string]bool) bool {
 	if q.stated.IsQuorum(statedSigned) {
 		return false

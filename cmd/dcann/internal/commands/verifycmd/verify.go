@@ -179,7 +179,7 @@ func (v *verifying) checkGrants() {
 	}
 }
 
-// verifyBundle checks one bundle. It builds on what earlier bundles of the same command have proved.
+// verifyBundle checks one bundle. It may rely on facts that the command's earlier bundles have proved.
 func verifyBundle(s *program.Session, b *proof.Bundle, earlier []verified, atSeal bool) (verified, error) {
 	var id registry.ID
 	if b.Record != nil {
@@ -238,7 +238,7 @@ func checkAgreement(a, b verified) error {
 	if a.bundle.Seal.Time > b.bundle.Seal.Time {
 		a, b = b, a
 	}
-	// Compare the logs only if b's log is no larger than a's. Comparing with a larger log would need that log's tiles.
+	// Compare the logs only if the newer one (b) is no larger than the older. Checking a larger log would need its tiles.
 	if a.Origin == b.Origin && a.Size >= b.Size {
 		return b.Extends(a.Checkpoint, nil)
 	}
