@@ -74,10 +74,10 @@ func (dev *Device) OpenPassportForRequest(ctx context.Context, r *grant.Request)
 	return p, stop, nil
 }
 
-// cachedStrands returns those strands in the wallet directory that the cached proof lists as current.
+// cachedStrands returns the wallet's saved strands, keeping only those that the passport's cached record lists.
 func (dev *Device) cachedStrands() []registry.Disclosure {
 	kept := dev.cachedRecord(dev.Owner.Passport)
-	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // record.open reports a damaged file
+	all, _ := dev.Wallet.Dir.Strands(dev.Owner.Passport) // ignore a damaged file here, because record.open will report it
 	return slices.DeleteFunc(all, func(d registry.Disclosure) bool { return !slices.Contains(kept.Strands, d.Digest) })
 }
 

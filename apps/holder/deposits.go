@@ -63,8 +63,8 @@ func sameAnswer(a, b *grant.Content) bool {
 	return sameParties && sameRequest && sameTerms
 }
 
-// unanswered returns the unconfirmed grants for the same request as c. It omits any grant that never reached its gate and can no
-// longer be deposited.
+// unanswered returns the grants in unanswered/ that answer the same request as c and may be in force. These are the grants that
+// are live at their gate, and those that were sent less than inFlight ago and may still arrive.
 func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
 	entries, err := hostfs.ReadDir(ds.path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -87,8 +87,8 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		if !sameQuestion(&g.grant.Content, c) {
 			continue
 		}
-		// A grant allows nothing if the passport has no strand at its vault. Skip that vault, which may be permanently
-		// gone.
+		// If the passport has no strand at the grant's vault, the grant allows nothing. Do not contact that vault, which may be
+		// permanently gone.
 		if !slices.Contains(ds.store.record.providers(), g.Provider) {
 			continue
 		}
@@ -108,7 +108,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 	return list, nil
 }
 
-// withdraw revokes the unconfirmed grants for the same request as c.
+// withdraw revokes the earlier grants that answer the same request as c, and whose upload the gate never confirmed.
 func (ds *deposits) withdraw(ctx context.Context, c *grant.Content) error {
 	earlier, err := ds.unanswered(ctx, c)
 	if err != nil {
@@ -128,8 +128,8 @@ func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 	return nil
 }
 
-// The give method deposits a newly signed grant, and returns it. If an equivalent grant is already live or in flight, the method
-// uses that grant instead.
+// The give method uploads a newly signed grant to its gate, and returns the grant. If an equivalent grant is already live or may
+// still arrive at the gate, the method uses that grant instead.
 func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	want := &g.grant.Content
 	key := g.key

@@ -72,7 +72,7 @@ type Device struct {
 	replacesKeys bool
 }
 
-// Passport is an opened passport. Each component calls only the components listed above it.
+// Passport gives access to the holder's operations, grouped into components. Each component calls only those listed above it.
 type Passport struct {
 	Receipts    *Receipts
 	Grants      *Grants
@@ -104,7 +104,7 @@ func (dev *Device) Open(ctx context.Context) (*Passport, error) {
 	return newPassport(rec), nil
 }
 
-// newRecord reads the wallet's keys, and returns a record that is not open yet.
+// newRecord reads the wallet's keys, and returns a record that has not been loaded from the registry yet.
 func (dev *Device) newRecord() (*record, error) {
 	if err := dev.Owner.CheckSetUp(dev.Wallet.Dir); err != nil {
 		return nil, err
@@ -184,9 +184,9 @@ func isLoss(err error) bool {
 	return errors.Is(err, errtag.ChangesLost) || errors.Is(err, errtag.PermanentlyLost)
 }
 
-// cachedOperations is the fallback for a request that failed with the error "cause". If that error shows that the registry is
-// unavailable or has lost operations, the method returns the operations in the cached proof of the record "id". For any other
-// error, the method returns nil.
+// cachedOperations returns a record's operations from its cached proof, after a request for them has failed. It does so only if
+// the request's error ("cause") shows that the registry cannot serve the record, or has lost operations. For any other error, it
+// returns nil.
 func (dev *Device) cachedOperations(id registry.ID, cause error) []registry.Accepted {
 	if !errors.Is(cause, registry.Unavailable) && !errors.Is(cause, registry.Suspended) &&
 		!errors.Is(cause, registry.Misdirected) && !isLoss(cause) {

@@ -93,8 +93,8 @@ func (ed *StrandEditor) confirmClasses(ctx context.Context, strand registry.Stra
 	return ed.device.agree(lines, "Do you want that?")
 }
 
-// keepOthersOpen replaces each open grant that covers this strand and other public strands. The new grant covers only the other
-// strands.
+// keepOthersOpen replaces each open grant (one that lets anyone read) that covers both this strand and other public strands. The
+// new grant covers only the other strands.
 func (ed *StrandEditor) keepOthersOpen(ctx context.Context, strand registry.Strand) error {
 	grants, err := ed.grants.at(ctx, strand.Provider)
 	if err != nil && !ed.grants.runsNoGate(strand.Provider, err) {

@@ -93,7 +93,7 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 // strand's vaults.
 func (ex *Exporter) deletedSince(ctx context.Context, made time.Time,
 	newer *copyfile.Index) func(*copyfile.Strand, copyfile.File) bool {
-	note, _ := readCopyNote(ex.device.Wallet.Dir) // without the note, the older copy is kept, which is safe
+	note, _ := readCopyNote(ex.device.Wallet.Dir) // without copy.json, the older copy is kept, which is safe
 	trash := map[string]map[string][]TrashItem{}  // by strand and name
 	return func(s *copyfile.Strand, f copyfile.File) bool {
 		if at, noted := note.Deleted[fileKey(s.Strand, f.Name)]; noted && at.After(made) {

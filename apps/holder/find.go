@@ -66,8 +66,8 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 	return found, err
 }
 
-// Limits for mergeFormer, which follows a chain of vaults. Each vault reports which vault a folder was moved from, and the wallet
-// cannot verify that report.
+// Limits for mergeFormer. It follows each vault's report of where a folder was moved from. The wallet cannot verify those
+// reports, so a dishonest vault could make the chain endless.
 const (
 	maxFormer          = 32
 	formerVaultTimeout = 10 * time.Second

@@ -41,11 +41,11 @@ type Grant struct {
 	dropped bool
 	// revoking is true if this device has started to revoke the grant, either now or in an earlier attempt that got no response.
 	revoking bool
-	renewals []depositNote // successors that this device has sent to the same vault
-	// asked is the first month of data in the approved request, or "" for all months. It is nil if this device has not recorded
-	// the request.
+	renewals []depositNote // the grants that this device has sent to the same vault to replace this one
+	// asked is the earliest month of data that the company requested, or "" if it requested all months. It is nil if this device
+	// has no record of the request.
 	asked   *string
-	movable bool // another vault would accept a successor
+	movable bool // the grant could be reissued at another vault
 	// receipts holds the verified receipts, sorted by Seq. While Grant.loaded is false, only the receipt that ended the grant has
 	// been read from disk.
 	receipts []*grant.Receipt
@@ -87,7 +87,7 @@ func (g *Grant) atGate() bool {
 	return g.held == vault.Live || g.held == string(grant.Paused) || g.held == lifecycle.Unconfirmed
 }
 
-// toRevoke reports whether revoking the grant would change anything.
+// toRevoke reports whether the grant needs revoking: it has not ended, or its vault may still honour it.
 func (g *Grant) toRevoke() bool { return !g.HasEnded() || g.atGate() }
 
 func (g *Grant) names(s registry.Strand) bool {

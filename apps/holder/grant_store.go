@@ -43,7 +43,7 @@ type grantFile[R any] struct {
 	Receipts R             `json:"receipts"`
 }
 
-// endings is a list of receipts whose streaming JSON decoder keeps only the receipts that end a grant.
+// endings is a list of the receipts that end a grant. Decoding it from JSON discards all other receipts as they are read.
 type endings []*grant.Receipt
 
 func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {

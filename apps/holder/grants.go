@@ -50,8 +50,8 @@ func (gr *Grants) List(ctx context.Context) (all []*Grant, unreachableErr error)
 	return gr.all(ctx), unreachableErr
 }
 
-// mergeAll fetches the grants from these providers. It also queries any other vault at which a grant in gr.store is still in
-// force. gr.store must be open. The error has the same meaning as List's.
+// mergeAll fetches the grants from these providers, and from any other vault at which a saved grant may still be in force. It
+// returns the providers that it queried, and an error like List's. The caller must have called gr.store.open.
 func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked []registry.ID, unreached error) {
 	if err := gr.former.open(); err != nil {
 		gr.device.say("WARNING: %v", err)
@@ -204,7 +204,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// takeListed returns the grant for an entry in a vault's listing. It saves the grant and its ending receipt if they are new. The
+// takeListed converts an entry in a vault's listing to a Grant. It saves the grant and its ending receipt if they are new. The
 // "known" map holds the saved grants for that vault. ok is false if the grant is forged or belongs to another vault.
 func (gr *Grants) takeListed(provider registry.ID, held vault.Held, known map[grant.Name]*Grant) (g *Grant, ok bool) {
 	g = known[held.Name]

@@ -65,8 +65,8 @@ func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
 	return nil
 }
 
-// The drop method marks a grant as dropped, because its vault has lost the grant and refuses to store it again. If the refusal
-// names a successor's vault, the method first fetches that vault's grants.
+// The drop method gives up on a grant that its vault has lost and refuses to store again. It saves the status Dropped. If the
+// refusal names the vault of a grant that replaced this one, the method first fetches that vault's grants.
 func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
 	if e, ok := errors.AsType[*grant.Error](refusal); ok {
 		if err := gr.mergeOnce(ctx, e.Provider); err != nil {

@@ -22,7 +22,7 @@ type formerFolders struct {
 	// The field "left" lists the old folders of the strands that this device has moved with MoveFromExport. The device must still
 	// end the grants on those folders.
 	left    []registry.Strand
-	arrived []registry.Strand // folders whose move the new gate lists as finished
+	arrived []registry.Strand // old folders of the moves that the new gate reports as finished
 	undone  []registry.Strand // folders whose addition to the passport was undone by a recovery
 }
 
@@ -68,8 +68,8 @@ func (fp *formerFolders) behind(g *Grant) bool {
 	return fp.toEnd(g) || fp.among(fp.arrived, g) || fp.among(fp.undone, g)
 }
 
-// undoneStrands returns the strands that appear only in operations that were later undone. It skips an operation if it is so old
-// that every grant on its strands has expired.
+// undoneStrands returns the strands that a recovery has removed from the passport, by undoing the operations that added them. It
+// skips an operation if it is so old that every grant on its strands has expired.
 func (rec *record) undoneStrands() (list []registry.Strand) {
 	for _, o := range rec.operations {
 		if !o.Undone || o.Operation.Record == nil {
@@ -120,8 +120,9 @@ func (gr *Grants) endLeft(ctx context.Context) {
 	}
 }
 
-// endOld ends a grant on a former folder. It also revokes any successor that the grant's ending receipt does not name. That
-// happens, for example, if the grant was revoked after the export.
+// endOld ends a grant on a folder that its strand has left. If the grant's ending receipt does not name a successor that was
+// issued for it, endOld revokes that successor too. For example, the holder revokes a grant after an export, and a move from that
+// export then reissues the grant.
 func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && g.atGate() {
 		err = gr.endFor(ctx, g, gr.heirOf(g))
@@ -134,8 +135,8 @@ func (gr *Grants) endOld(ctx context.Context, g *Grant) (err error) {
 	return err
 }
 
-// beforeReturn ends the old grants on a folder that is about to return to the passport. The folder keeps its path, so those
-// grants would otherwise work again.
+// beforeReturn ends the old grants on a former folder before a strand moves back to that folder. The folder keeps its path, so
+// those grants would otherwise work again.
 func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if gr.record.has(s) {
 		return nil
@@ -198,8 +199,8 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	return nil
 }
 
-// endStray revokes a stray successor, and all later successors. A successor is stray if its predecessor has ended, but the ending
-// receipt does not name this successor.
+// endStray revokes a stray successor, and the grants that have replaced it in turn. A successor is stray if the grant that it was
+// meant to replace has ended with a receipt that does not name it.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
 		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",

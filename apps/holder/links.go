@@ -27,7 +27,7 @@ const (
 	linkWarning = 14 * 24 * time.Hour
 )
 
-// IdentityLink is an identity link: an attestation about the passport's holder.
+// IdentityLink is an attestor's signed statement about the passport's holder, such as a verified phone number.
 type IdentityLink struct {
 	grant.Attested
 	Name    string    `json:"name"`   // the link's file name, without the extension

@@ -28,7 +28,7 @@ type copier struct {
 
 	swapped    bool // the passport points to the target, so the holder's changes to the target must be kept
 	onlyCopies bool // before the swap: true if only a move has written to the target
-	unchanged  bool // after the swap: true if the source has stayed frozen since the comparison
+	unchanged  bool // after the swap: the source has stayed frozen since its files were copied
 	// The field "late" is true if an earlier command did the swap. In that case, a copy that is missing from the target may have
 	// been deleted by the holder.
 	late bool
@@ -36,14 +36,15 @@ type copier struct {
 	copied map[string]version // the versions copied in this or an earlier attempt, by source file name
 	missed []string           // source files that this attempt listed but could not find
 	sent   map[string]string  // digests of the files that this attempt sent, by target file name
-	spared map[string]bool    // stale copies that were kept and already reported
+	spared map[string]bool    // outdated copies at the target that were kept, and already reported to the user
 
 	// The results of the last pass.
 	listed  []vault.Item               // the source's files
 	have    map[string]*vault.Item     // the target's files
 	trash   map[string][]vault.Deleted // the target's deleted versions; nil until they are needed
 	damaged []string                   // the source's files and folders that could not be copied
-	// withheld lists the source files that were not copied again after their copies disappeared from the target.
+	// withheld lists the source files whose copies have disappeared from the target. They are not copied again, because the
+	// holder may have deleted them.
 	withheld []string
 	lossy    bool // the source may have lost files, so the target may have the only remaining copy
 }
@@ -68,7 +69,6 @@ func (c *copier) errNotKept() error {
 		"It might treat upper and lower case in file names as the same: rename the file, or choose another vault", c.target.vault)
 }
 
-// The list method lists both folders, and returns the source's files.
 func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.have = nil
 	c.trash = nil
@@ -144,8 +144,8 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 // safeToDelete returns the source's files that have been copied, and the names of the files that must stay. Call it after the
 // last pass.
 //
-// Damaged files must stay. A file in c.withheld must stay too, unless this device has copied it. The reason is that an earlier
-// listing may have omitted the file, so that it never reached the target.
+// Damaged files must stay. So must a file in c.withheld that this device has no record of copying: an earlier listing may have
+// omitted that file, so that it never reached the target.
 func (c *copier) safeToDelete() (files []vault.Item, left []string) {
 	left = slices.Clone(c.damaged)
 	for _, name := range c.withheld {
@@ -204,7 +204,8 @@ func (c *copier) copyAfterSwap(ctx context.Context, f vault.Item) (changed bool,
 	copiedBefore := was == want || c.unchanged && was == ""
 	if there == "" && !f.Damaged && copiedBefore {
 		if c.late {
-			// The copy may instead be missing because another device skipped a corrupt file. Only a download reveals that.
+			// The holder may have deleted the copy, or another device may have skipped the file as corrupt. Download the file to
+			// find out whether it is corrupt.
 			if _, err := c.source.readDigest(ctx, f); err != nil {
 				return false, vanished(err)
 			}
@@ -238,8 +239,8 @@ func (c *copier) replacedByHolder(ctx context.Context, f vault.Item, want string
 	if !noted && !c.unchanged {
 		return false, nil
 	}
-	// If the source's upstream omits a file from a listing, the move itself deletes the target's copy. Finding that copy in the
-	// target's trash therefore does not prove that the holder deleted it.
+	// A source without a trash uses an upstream, whose listing may omit a file. The move then deletes the target's copy as stale.
+	// In that case, finding the copy in the target's trash does not prove that the holder deleted it.
 	if hasNoTrash(c.source.Session) && (!noted || c.have[f.Name] == nil) {
 		return false, nil
 	}

@@ -151,7 +151,7 @@ func TestMoveGivesUpIfSourceKeepsChanging(t *testing.T) {
 	})
 }
 
-// A rescue fills the target from an exported copy, because the source is gone.
+// The source vault is gone, so the files are uploaded from an export.
 func TestUploadingExportNeverOverwritesDifferentFile(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		r := rescue{move: &move{copier: m.copier}}

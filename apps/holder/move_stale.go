@@ -56,8 +56,8 @@ func (c *copier) drop(ctx context.Context, name string) error {
 	return c.target.Delete(ctx, c.target.path, name)
 }
 
-// The spare method keeps a target file that the source no longer lists. The "there" argument is the target file's digest, and
-// "versions" lists the file's deleted versions at the source.
+// The spare method keeps a target file that the source no longer lists, because the source may have lost it. The "there" argument
+// is the target file's digest, and "versions" lists the file's deleted versions at the source.
 //
 // The holder may have overwritten the file before deleting it, so the method updates the target file to the last deleted version.
 // If the source cannot provide that version, the target file may be out of date, and the method renames it.

@@ -34,7 +34,7 @@ type faultyUpstream struct {
 	random    *rand.Rand
 	files     map[string]string // by path
 	recursive bool              // DELETE removes a folder with its contents, instead of returning 409
-	lasting   map[string]bool   // whether a fault is permanent, keyed by fault + path
+	lasting   map[string]bool   // by fault name + path: whether that fault is permanent for the path
 	always    float64           // the fraction of paths with a permanent fault
 	sometimes float64           // the probability of each transient fault, per response
 }

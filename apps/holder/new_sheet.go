@@ -18,12 +18,11 @@ import (
 // is signed. If the command is repeated, it reads the saved sheet. The passport therefore never depends on a key that exists only
 // in memory.
 type PendingRecoverySheet struct {
-	File  string                  // for messages
+	File  string                  // the path of the sheet's file, used only in messages
 	Saved *sheet.Sheet            // the content of File, or nil if there is no such file yet
 	Save  func(sheet.Sheet) error // creates File durably
 
-	// Abandon accepts this sheet even if the holder had already switched to another sheet, and a registry restore lost that
-	// change.
+	// Abandon applies if a registry restore has lost an earlier sheet replacement. It allows a different sheet than that one.
 	Abandon bool
 
 	paper   sheet.Sheet
@@ -137,8 +136,7 @@ func (n *PendingRecoverySheet) confirm(rec *record) (*SheetReplacement, error) {
 		return o.Operation.Record != nil && o.Operation.Record.Entitled(n.multikey())
 	})
 
-	// Compute the passport's FinalAt, but ignore the operations after the one that listed the sheet. Undoing those later
-	// operations would not remove the sheet.
+	// Compute when the new sheet can no longer be undone. Ignore later operations, since undoing them would not remove the sheet.
 	done := &SheetReplacement{File: n.File}
 	var stronger jws.Multikey
 	for _, s := range history.Lineage().Undoable(registry.MillisOf(rec.device.clocks().Server), history.Window()) {
@@ -202,7 +200,7 @@ func (dev *Device) ReplaceLostSheet(ctx context.Context, newSheet *PendingRecove
 // noteNewSheet saves the key of an unfinished sheet replacement in owner.json. Without that key, the wallet could not tell
 // whether the user is repeating the command, or has passed the old sheet's file by mistake.
 func (dev *Device) noteNewSheet(key jws.Multikey) error {
-	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // reread, because this command's --registry flag may have changed dev.Owner
+	stored, err := walletdir.ReadOwner(dev.Wallet.Dir) // reread the file, so that a --registry flag is not saved with dev.Owner
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ type parties struct {
 	companies map[registry.ID]string                // company names that were saved with the grants
 
 	// These fields are set only with Device.RevokeOnly.
-	untimely map[registry.ID]error // why a proof is usable only for revoking
+	untimely map[registry.ID]error // by organisation: the age or clock error that limits its proof to revoking
 	unsure   error                 // an Unavailable error, set if a proof is too old even by the registry's clock
 }
 
@@ -187,7 +187,7 @@ func (ps *parties) noteCompany(id registry.ID, name string) {
 
 func unique[T ~string](list []T) []T { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
-// inventory returns the wallet's inventory of strands for a history from record.history.
+// inventory returns the wallet's inventory of the passport's strands. The history must come from record.history.
 func (ps *parties) inventory(ctx context.Context, history *registry.Replay) *walletdir.StrandInventory {
 	inv, _ := walletdir.NewStrandInventory(history, ps.device.Wallet.Dir) // record.history has already reported this error
 	inv.Name = func(provider registry.ID) string { return ps.nameOf(ctx, provider) }

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Receipt is a verified receipt, as commands show it.
+// Receipt is a verified receipt, in the form in which commands display it.
 type Receipt struct {
 	Time    time.Time   `json:"time"`
 	Event   grant.Event `json:"event"`
@@ -132,7 +132,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		}
 	}
 
-	// A vault may forget an ended grant entirely, but it must not drop individual receipts.
+	// Warn about saved receipts that the vault no longer shows. That is normal only if the vault has forgotten the whole grant.
 	for _, g := range grants {
 		omitted := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
 		if g.Provider == provider && g.held != lifecycle.Missing && omitted >= 0 {

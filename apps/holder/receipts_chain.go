@@ -24,7 +24,7 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 		for _, r := range run {
 			last := chain[g.Name]
 			open := last == nil || !last.Event.Ends()
-			if open && slices.Contains(g.void, r.Prev) { // the invalid predecessor has already been reported
+			if open && slices.Contains(g.void, r.Prev) { // the previous receipt has a bad signature, which was already reported
 				chain[g.Name] = r
 				last = r
 			}
@@ -51,8 +51,8 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 	return faults
 }
 
-// runsOf splits receipts into runs. A new run starts where the gate lost the grant and received it again, which
-// restarts the sequence numbers.
+// runsOf splits a grant's receipts into runs of sequence numbers. The numbers restart at 0 when a gate has lost the grant and
+// receives it again.
 func runsOf(receipts []*grant.Receipt) [][]*grant.Receipt {
 	starts := slices.DeleteFunc(slices.Clone(receipts), func(r *grant.Receipt) bool { return r.Seq != 0 })
 	slices.SortStableFunc(starts, func(a, b *grant.Receipt) int { return cmp.Compare(a.Iat, b.Iat) })
@@ -67,8 +67,8 @@ func runsOf(receipts []*grant.Receipt) [][]*grant.Receipt {
 	return runs
 }
 
-// lostInRestore reports whether a "restored" receipt explains the gap between two receipts: the gate was restored from
-// a backup that predates the gap.
+// lostInRestore reports whether the gap between two receipts is explained by a restore of the gate. That is the case if a later
+// "restored" receipt shows that the backup was made before the gap.
 func lostInRestore(run []*grant.Receipt, before, after *grant.Receipt) bool {
 	return slices.ContainsFunc(run, func(restored *grant.Receipt) bool {
 		return restored.Event == grant.EventRestored && restored.Seq > after.Seq &&

@@ -119,7 +119,7 @@ func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverRe
 	}
 	re.record.keys = fresh
 	err = re.record.change(ctx, key, func(history *registry.Replay) (*wallet.Draft, error) {
-		// Reset the keys, because an earlier draft may have chosen the device's existing keys.
+		// This callback may run again, and its previous run may have switched to the device's existing keys. Start afresh.
 		re.record.keys = fresh
 		d, err := re.draft(ctx, history, key, r)
 		if err == nil {
@@ -140,7 +140,7 @@ func (re *Recovery) claim(ctx context.Context, r RecoverOptions) (done RecoverRe
 	// Save the new proof, unless a registry restore has lost changes that can be repaired. The repair needs the old proof.
 	t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport)
 	if t.Loss == nil && err == nil || t.Loss != nil && !t.Loss.Repairable() {
-		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // the holder has just reviewed the history
+		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // no Say callback: the holder has just seen the changes
 	}
 	if err := re.record.findStrands(ctx); err != nil {
 		return done, advice.SafeToRetry.Wrap(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
@@ -193,7 +193,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 		err := advice.SheetKeyRemoved.Wrap(registry.Errorf(registry.Forbidden,
 			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: use a newer sheet"),
 			r.Passport)
-		if len(able) == 0 { // no other choice of --undo would bring the key back
+		if len(able) == 0 { // the key can undo nothing, so no choice of --undo would bring it back
 			err = advice.SheetCannotRecover.Wrap(err)
 		}
 		return nil, err

@@ -88,8 +88,8 @@ func (re *Recovery) finishReplacement(ctx context.Context, old jws.Multikey, nex
 	}
 
 	return done, re.record.change(ctx, next.key, func(history *registry.Replay) (*wallet.Draft, error) {
-		// Do not sign if another key has signed an operation since the replacement: the sheet's signature would make that
-		// operation final without a review.
+		// The old sheet's key signed the replacement. If a different key signed the latest operation, do not sign: the new
+		// sheet's signature would make that operation final without a review.
 		operations := history.Operations()
 		if operations[len(operations)-1].Operation.Signer != old {
 			return nil, errDone

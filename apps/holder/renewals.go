@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-// A renewal may reach the gate late, so the wallet records it in the old grant's file before sending it. An unrecorded late
-// renewal could survive the old grant's revocation. It could also stay in force alongside a second successor that a retry has
-// created.
+// A renewal replaces a grant with a new one at the same vault. The new grant may reach the gate late, so the wallet records it in
+// the old grant's file before sending it. Without that record, the new grant could survive the old grant's revocation, or stay in
+// force alongside a second new grant from a retry.
 
 // renewalsInFlight yields the old grant's recorded renewals that the vault has neither confirmed nor listed, but may still
 // receive.
@@ -51,7 +51,7 @@ func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
 // The send method uploads g as the successor of the old grant. If an equivalent renewal is in flight, the method resends that
 // renewal instead. It returns the grant that it sent, even on error.
 func (su *GrantReplacer) send(ctx context.Context, old, g *Grant) (*Grant, error) {
-	if g.Provider != old.Provider { // a move tracks its own state, so no renewal is recorded
+	if g.Provider != old.Provider { // this is a move to another vault, which keeps its own state
 		return g, su.grants.send(ctx, g)
 	}
 

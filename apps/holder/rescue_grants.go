@@ -143,8 +143,8 @@ func (rs *StrandRescuer) carry(ctx context.Context, grants []*Grant, moves []*mo
 	return successors, failed
 }
 
-// endOld makes one attempt to end the old grants. It returns the successor grants that the companies cannot discover, and prints
-// a warning for each.
+// endOld makes one attempt to end the grants at the old vaults. A company learns of its new grant only when the old one ends. So
+// endOld returns the new grants whose old grants have not ended, and prints a warning for each.
 func (rs *StrandRescuer) endOld(ctx context.Context, moves []*move, successors []*Grant) (untold []*Grant) {
 	var providers []registry.ID
 	for _, m := range moves {

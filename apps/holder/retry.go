@@ -32,8 +32,7 @@ func (dev *Device) RetryOnTemporaryError(ctx context.Context, sendRequest func()
 	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, sendRequest)
 }
 
-// The type "retrying" is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be
-// replayed.
+// retrying is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be replayed.
 type retrying struct {
 	next   http.RoundTripper
 	device *Device
@@ -62,8 +61,7 @@ func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) 
 
 	var inDoubt bool
 
-	// The callback returns an error only for the retryable statuses, to request a retry. The caller gets the last attempt's own
-	// response and error.
+	// The callback returns an error only to request a retry, so ignore that error. It stores the real outcome in answer and err.
 	_ = t.device.RetryOnTemporaryError(r.Context(), func() error {
 		if answer != nil {
 			answer.Body.Close()

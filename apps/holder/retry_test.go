@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The type "refusing" responds to the first request with 503 and the configured cause, and to later requests with 404.
+// refusing responds to the first request with 503 and the configured cause, and to later requests with 404.
 type refusing struct {
 	cause cause.Cause
 	tries int

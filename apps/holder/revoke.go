@@ -81,7 +81,7 @@ func (rv *GrantRevoker) revokeChain(ctx context.Context, g *Grant) (ended []*Gra
 func (rv *GrantRevoker) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
 	err := rv.store.open()
 	end := g.end()
-	if err == nil && end != nil { // only g's vault knows whether an interrupted renewal left a successor
+	if err == nil && end != nil { // an interrupted renewal may have left a successor that only g's vault knows
 		if err = rv.grants.mergeOnce(ctx, g.Provider); err != nil {
 			err = fmt.Errorf("grant %s has ended, but a renewal of it may be in force, "+
 				"and that could not be checked at its vault: %w", g.Name, err)

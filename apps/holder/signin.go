@@ -116,7 +116,7 @@ func (cs *GrantIssuer) signIn(r *grant.Request, g *Grant) (ConsentResponse, erro
 	return ConsentResponse{Link: link, Grant: g, SignedIn: true}, err
 }
 
-// checkKept returns an error if the holder's choices are narrower than g, since the sign-in reuses g unchanged.
+// checkKept returns an error if the holder chose fewer strands, days or months than g allows. A sign-in reuses g unchanged.
 func (g *Grant) checkKept(names []string, life registry.Days, since string) error {
 	more := names != nil && slices.ContainsFunc(g.Strands, func(name string) bool { return !slices.Contains(names, name) })
 	longer := life != 0 && int64(life)*day < g.grant.Exp-g.grant.Iat

@@ -16,8 +16,8 @@ func (cs *GrantIssuer) originalGrant(g *Grant) *Grant {
 	return g
 }
 
-// The method "decided" reports whether the holder's approval of g already settles everything in the request "ask". That is the
-// case if the request adds no strands and no earlier months (FORMAT.md, "Sign-in").
+// The method "decided" reports whether g can answer the request "ask" without a new choice by the holder. That is the case if the
+// request covers no newer classes of data and no earlier months than when the holder approved g (FORMAT.md, "Sign-in").
 func (cs *GrantIssuer) decided(g *Grant, ask grant.Ask) bool {
 	return cs.added(g, ask) == nil && !cs.asksEarlier(g, ask)
 }
@@ -53,8 +53,7 @@ func (cs *GrantIssuer) fitting(ask grant.Ask, test func(registry.Strand) bool) (
 }
 
 // propose returns the default strands and first month for a sign-in's new grant. It omits the strands and months that the holder
-// excluded in the last approval. The "covering" argument may be nil. If set, it is a grant that covers the request but needs a
-// new decision.
+// excluded in the last approval. "covering" is nil, or an existing grant that covers the request but fails GrantIssuer.decided.
 func (cs *GrantIssuer) propose(r *grant.Request, covering *Grant) (names []string, since string) {
 	all := cs.fitting(r.Ask, func(registry.Strand) bool { return true })
 	last := covering

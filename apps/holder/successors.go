@@ -73,8 +73,8 @@ func expiredError(old *Grant) error {
 		"to share again, start at the company's site", old.Name, old.Company)
 }
 
-// firstLife returns the lifetime of g's earliest known predecessor, or of g itself. It does not use a successor's lifetime, which
-// a move may have shortened.
+// firstLife returns the lifetime that the holder originally approved: that of g's earliest known predecessor, or of g itself. A
+// later grant in the chain may be shorter, because a move keeps the old expiry.
 func (su *GrantReplacer) firstLife(g *Grant) registry.Days {
 	for su.store.byName[g.Replaces] != nil {
 		g = su.store.byName[g.Replaces]

@@ -294,7 +294,7 @@ func (tr *Trash) undeleteFolder(ctx context.Context, name string) (back []TrashI
 // public.
 func (tr *Trash) strandOfFolder(ctx context.Context, name string) (_ registry.Disclosure, found bool) {
 	for provider, s := range tr.gates.sessions {
-		held, _ := s.Holder(ctx) // List has already reported an unreachable vault
+		held, _ := s.Holder(ctx) // ignore the error: Trash.List has already reported an unreachable vault
 		for _, place := range held.Places {
 			theirs, _ := registry.ParseDisclosure(place.Disclosure)
 			candidates := slices.DeleteFunc(append(slices.Clone(tr.record.known), theirs), func(d registry.Disclosure) bool {

@@ -37,8 +37,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel UndeleteSe
 		}
 	}
 
-	// If the strand moved here after sel.At, creation times are unknown. A copied file carries the time of the move, and the old
-	// vault does not list the files of a deleted folder.
+	// If the strand moved to this vault after sel.At, the files' creation times are unknown. This vault reports the time of the
+	// move instead, and the old vault cannot help, because it does not list the files of a deleted folder.
 	moved := !inUse && len(tr.foldersLeft(ctx, s)) > 0
 	if moved {
 		tr.device.say("WARNING: files that were created after the requested time may be restored too, "+

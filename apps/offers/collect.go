@@ -232,7 +232,7 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 		return nil, "none"
 	case errors.Is(err, registry.Unavailable) && old == nil:
 		return nil, "unreachable"
-	case errors.Is(err, registry.Unavailable): // revalidate the cached offers against the current record
+	case errors.Is(err, registry.Unavailable): // the domain is down: keep the cached offers, but verify them again
 		h.fetched = old.fetched
 		result = "unreachable"
 		for _, text := range old.Offers {

@@ -19,7 +19,7 @@ type RankedOffer struct {
 	Wishes, Tags []string // the holder's wishes and tags that match the offer
 
 	worth *big.Int // an amount in ten-thousandths of the currency unit, or a discount in percent
-	group string   // the currency, or empty
+	group string   // the currency; empty if the offer pays no money
 }
 
 // MatchesWishOrTag reports whether the offer matches any of the holder's wishes or tags.

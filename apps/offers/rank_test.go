@@ -12,9 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// ExtractKeywords splits a text into search words. Rank matches offers against a holder's wishes and tags, and sorts the offers.
-// The vectors list the offers in the expected order. apps/webwallet/test/offers.mjs runs the same vectors against the JavaScript
-// client.
+// The vectors test ExtractKeywords and Rank, and list the offers in the expected order. apps/webwallet/test/offers.mjs runs the
+// same vectors against the JavaScript client.
 func TestOfferRankingMatchesTestVectors(t *testing.T) {
 	var vectors struct {
 		Words map[string][]string
@@ -24,8 +23,8 @@ func TestOfferRankingMatchesTestVectors(t *testing.T) {
 			Wishes []Wish
 			Offers []struct {
 				ID, Title string
-				// The field Tags lists the offer's tags. The fields Wishes and Hers list the holder's wishes and tags that should
-				// match the offer.
+				// Tags lists the offer's tags. Wishes lists the holder's wishes that should match the offer, and Hers lists the
+				// holder's tags that should match it.
 				Tags, Wishes, Hers []string
 				Life               registry.Days
 				Gives              *grant.Consideration

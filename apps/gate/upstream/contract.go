@@ -35,15 +35,15 @@ const (
 	testContent = "content"
 )
 
-// How many files the paging test creates. The full test creates one more than fits on a page of an S3 listing.
+// The number of files that the paging test creates. An S3 listing has 1,000 entries per page, so the full test needs two pages.
 const (
 	QuickPagingFiles = 101
 	FullPagingFiles  = 1001
 )
 
-// FileCountForPagingTest returns how many files the paging test must create to show that dir is listed completely. The quick form
-// of the test shows that a server can list QuickPagingFiles entries without truncation. The quick form is enough if dir's tree
-// has fewer entries than that.
+// FileCountForPagingTest returns how many files the paging test must create to show that the server does not truncate the
+// listings of dir. If dir's tree has fewer than QuickPagingFiles entries, that many files are enough. For a larger tree, a tree
+// with many folders, or one that cannot be listed, the result is FullPagingFiles.
 func (v *Client) FileCountForPagingTest(ctx context.Context, dir string) int {
 	const maxFolders = 16
 	entries := 0

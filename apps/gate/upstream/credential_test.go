@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// The upstream's credential can be changed in its file without a restart. The server accepts only "Bearer new".
+// The server accepts only "Bearer new".
 func TestCredentialsFileIsReloaded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -32,7 +32,7 @@ func (v *Client) open(ctx context.Context, dir string, create bool) (folder, err
 		return f, unexpected("PROPFIND", status)
 	}
 
-	// The folder is absent, or the server has no WebDAV. Rule out a server that is down or has lost its root.
+	// The folder is absent, or the server has no WebDAV. Ping checks that the cause is not an outage or a missing root.
 	if status != http.StatusMultiStatus {
 		if err := v.Ping(ctx); err != nil {
 			return f, err
@@ -94,7 +94,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return kindAbsent, nil
 	}
 
-	// Any other status is a failure. If the server rejects an unusual name, the failure is the client's fault.
+	// Any other status is an error. If the cause is an unusual name, return an error that asks the client for another name.
 	dir := parent(path)
 	if name := path[len(dir):]; !isPortable(name) && f.refusesName(ctx, resp.StatusCode, dir) {
 		return kindAbsent, errName(name, "refuses")

@@ -104,8 +104,8 @@ func (v *Client) FindFolder(ctx context.Context, dir string, matches func(path s
 	return "", err
 }
 
-// maxSearched is the maximum number of folders that HasFiles lists. HasFiles runs at the end of a move. With this limit,
-// finishing a small move costs about as much as deleting the whole folder.
+// maxSearched is the maximum number of folders that HasFiles lists. The gate calls HasFiles when a strand has moved to another
+// vault. The limit keeps that check about as cheap as deleting the whole folder.
 const maxSearched = 3
 
 // HasFiles reports whether it finds a file in dir or its subfolders, listing at most maxSearched folders. A subfolder counts as a
@@ -175,7 +175,7 @@ func (v *Client) listExisting(ctx context.Context, dir string) ([]Item, error) {
 		// absent, because Apache returns 404 for a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
-		// Trust the 404 only if the root exists. A server without folders gets the "unsupported" error below.
+		// Trust the 404 only if the root exists. A plain HTTP store (errNoFolders) gets the "unsupported" error below.
 		if err := v.checkRoot(ctx); err != errNoFolders {
 			return nil, cmp.Or(err, errNoFolder)
 		}

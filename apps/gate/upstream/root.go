@@ -65,8 +65,7 @@ func (v *Client) HasFolder(ctx context.Context, dir string) (bool, error) {
 		return false, err
 	}
 
-	// v.open sends a PROPFIND, and sets f.dav if the PROPFIND finds the folder. If f.dav is not set, try HEAD, because the server
-	// may not support WebDAV.
+	// Try WebDAV first: f.dav is true if PROPFIND has found the folder. Otherwise try HEAD, in case the server has no WebDAV.
 	const create = false
 	f, err := v.open(ctx, dir, create)
 	if err != nil || f.dav {

@@ -144,7 +144,6 @@ func checkAllOperations(t *testing.T, v *Client) {
 		}
 	}
 
-	// Write and list.
 	const odd = "a b;c?d#e%2Ff+ü&:.txt"
 	list("s/k/")
 	wantStatus(t, v, 404, "GET", "s/k/"+odd, "")
@@ -154,7 +153,6 @@ func checkAllOperations(t *testing.T, v *Client) {
 	list("s/k/", odd+" 10", "x y/ 0")
 	list("s/k/x y/z", "empty 0")
 
-	// Read.
 	w := wantStatus(t, v, 200, "GET", "s/k/"+odd, "")
 	if w.Body.String() != "0123456789" || !strings.HasPrefix(w.Header().Get("Content-Type"), "text/plain") {
 		t.Errorf("GET: got %q with the headers %v, want 0123456789 as text/plain", w.Body, w.Header())

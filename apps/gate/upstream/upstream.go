@@ -219,8 +219,8 @@ func (v *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 		req.Body = io.NopCloser(body)
 		req.ContentLength = r.length
 	} else {
-		// A request can fail because the server has closed the idle connection. If this header key is present, net/http then
-		// retries the request, whatever its method. The nil value keeps the header from being sent.
+		// A request can fail because the server has just closed the idle connection. The Idempotency-Key entry makes net/http
+		// retry in that case, whatever the method. Its nil value keeps the header from being sent.
 		r.header["Idempotency-Key"] = nil
 	}
 

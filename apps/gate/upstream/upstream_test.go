@@ -142,7 +142,6 @@ func TestOnlyExpectedStatusCodesAreForwarded(t *testing.T) {
 	}
 }
 
-// If the server aborts its response, the client must see an error and not a shorter file.
 func TestTruncatedUpstreamResponseReachesClientAsError(t *testing.T) {
 	v := newClient(t, serve(t, func(w http.ResponseWriter, _ *http.Request) {
 		// The response is chunked, so it has no Content-Length that would reveal the truncation.
@@ -205,7 +204,6 @@ func TestClientWorksWithPlainHTTPStore(t *testing.T) {
 	wantStatus(t, v, 404, "GET", "s/a", "")
 }
 
-// The timeout limits each stall of the server, and not the whole transfer.
 func TestTimeoutAppliesToStallsNotWholeTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// The function "slowly" returns a reader that pauses before each byte.
@@ -276,7 +274,7 @@ func parseListing(text string) ([]Item, error) {
 	return usable(items), err
 }
 
-// Both formats yield the same items. The folder itself, deeper items, and .acl and .meta files are left out.
+// The folder itself, items in subfolders, and .acl and .meta files are left out of the result.
 func TestWebDAVAndSolidListingsYieldSameItems(t *testing.T) {
 	want := []Item{{"a b", 7, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}, {Name: "sub/"}}
 	for name, text := range listings {

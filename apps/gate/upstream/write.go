@@ -19,7 +19,7 @@ import (
 // interrupted upload would destroy the old version. The gate therefore stages an upload under a temporary scratch name, and
 // then commits it with WebDAV's MOVE.
 
-// Upload is the content of a file.
+// Upload describes a write: the file's content, and the conditions for storing it.
 type Upload struct {
 	// Body is read to EOF before the file is changed. If a read fails, the write returns an error that wraps the read error.
 	Body io.Reader
@@ -53,7 +53,7 @@ func (v *Client) Put(ctx context.Context, dir, name string, u Upload) (_ File, c
 		return File{}, false, err
 	}
 
-	if u.Size < 0 || u.Size > inMemory { // reject a large upload before its content is sent
+	if u.Size < 0 || u.Size > inMemory { // check early, so that a large upload is not transferred only to be rejected
 		if _, _, err := f.checkWrite(ctx, name, u.Check); err != nil {
 			return File{}, false, err
 		}
@@ -186,8 +186,9 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	return err
 }
 
-// checkWrite checks that the server can store a file under this name, and runs the optional precondition. It returns a lookup
-// with the name's missing segments. If the file exists and there is a precondition, it also returns the file's metadata.
+// checkWrite checks that the server can store a file under this name, and runs the optional precondition. Its lookup result lists
+// the segments of the name that do not exist yet. If the file exists and there is a precondition, checkWrite also returns the
+// file's metadata.
 func (f folder) checkWrite(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {

@@ -80,8 +80,8 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Miss
 	return lack
 }
 
-// The method "succeeds" reports whether the gate's timestamps show that f is a later version than the file "was". It ignores an
-// upstream server's timestamps, because a restore resets them.
+// The method "succeeds" reports whether f is known to be a later version than the file "was". It uses the gate's timestamps, or
+// else the gate's revision numbers. It ignores an upstream server's timestamps, because a restore resets them.
 func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)

@@ -28,7 +28,7 @@ type Index struct {
 	Strands  []*Strand    `json:"strands"`
 }
 
-// Strand is one strand of a copy.
+// Strand lists the exported files of one strand.
 type Strand struct {
 	registry.Strand
 	Files      []File   `json:"files"`

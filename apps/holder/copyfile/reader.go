@@ -137,8 +137,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 	return nil
 }
 
-// readJSON decodes the named JSON entry. The argument v must point to the version field of the destination value. It is enough to
-// check the entry's declared size against the limit, because package zip never reads more than that size.
+// readJSON decodes the named JSON entry, and checks its format version. The argument v points to the version field of "into".
+// Only the entry's declared size is checked against the limit, because package zip never reads more than that size.
 func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	e := r.entries[r.root+name]
 	if e == nil {

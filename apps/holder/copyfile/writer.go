@@ -112,8 +112,8 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 
-// Commit finishes the copy, and verifies it by reading it back. The checkNewCopy callback then chooses what happens to an existing
-// file with the same name. Commit returns the results of outfile.PendingFile.Commit.
+// Commit finishes the copy, and verifies it by reading it back. The checkNewCopy callback then chooses what happens to an
+// existing file with the same name. If both files are kept, one gets a date in its name, and Commit returns that path.
 func (w *Writer) Commit(ctx context.Context, checkNewCopy func(*Reader) (outfile.CheckResult, error)) (datedPath string, _ error) {
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err

@@ -12,8 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A statement lists what companies owe the holder for grants. The browser wallet is tested with the same vectors, in
-// apps/webwallet/test/offers.mjs.
+// The browser wallet is tested with the same vectors, in apps/webwallet/test/offers.mjs.
 func TestDebtStatementMatchesTestVectors(t *testing.T) {
 	var vectors struct {
 		Statement struct {

@@ -10,8 +10,8 @@ import (
 
 const day = 24 * 3600 // seconds
 
-// AmountOwed returns the amount that a grant has earned. The result has as many decimal places as the promised amount, not
-// counting trailing zeros. It always has at least two decimal places.
+// AmountOwed returns the amount that a grant has earned, with at least two decimal places. If the promised amount needs more
+// places, as 0.005 does, the result has that many.
 func AmountOwed(g *grant.Content, receipts []*grant.Receipt, now time.Time) string {
 	end, accesses := used(g, receipts, now)
 	amount, _ := new(big.Rat).SetString(g.Consideration.Amount) // grant.Parse has checked it

@@ -45,7 +45,7 @@ type vectors struct {
 	}
 }
 
-// decode parses text strictly as JSON. The caller passes the error from producing the text as err. A non-nil err fails the test.
+// decode parses text strictly as JSON. It fails the test if err, the result of reading or encoding the text, is not nil.
 func decode[T any](t *testing.T, text []byte, err error) *T {
 	t.Helper()
 	v := new(T)
@@ -97,7 +97,6 @@ type facts struct {
 	Provider, Company *organisation
 }
 
-// EvaluateGrantStatus derives a grant's status from the facts about its vault, the passport, the provider and the company.
 func TestGrantStatusMatchesTestVectors(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Standings {

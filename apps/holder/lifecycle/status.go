@@ -72,7 +72,7 @@ func status(g *grant.Content, f GrantFacts) string {
 	switch {
 	case f.End != "": // a receipt is proof, and takes precedence over a later expiry
 		return string(f.End)
-	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // if the vault lists the grant again, it must be revoked again
+	case f.Dropped && (f.Held == Missing || f.Held == Unknown): // Dropped holds only until the vault lists the grant again
 		return Dropped
 	case f.Now.Unix() >= g.Exp: // the grant itself states the expiry, so no vault is needed
 		return string(grant.Expired)
@@ -80,7 +80,7 @@ func status(g *grant.Content, f GrantFacts) string {
 		return Unknown
 	case vaultClaimsEnd: // without a receipt, the vault could still be honouring the grant
 		return Unconfirmed
-	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // takes precedence over Held, because no vault would accept this signature again
+	case !slices.ContainsFunc(f.Passport.Keys, isSigner): // checked before Held, because no vault accepts a removed key's grant
 		return string(grant.KeyGone)
 	case f.Held != vault.Live: // the grant is paused or missing, so the vault denies access whatever the registry says
 		return f.Held
@@ -90,9 +90,8 @@ func status(g *grant.Content, f GrantFacts) string {
 	return atGate(*g, f)
 }
 
-// atGate applies the gate's own rule, grant.Check: a grant is live if it allows access to at least one of its strands. If the
-// wallet has no proof for the provider or the company, atGate assumes that this party is accredited, because the gate may still
-// have a proof.
+// atGate returns the status that the gate's own rule, grant.Check, gives: a grant is live if it allows access to at least one of
+// its strands. A provider or company for which the wallet has no proof is assumed to be accredited, since the gate may have one.
 func atGate(g grant.Content, f GrantFacts) string {
 	check := grant.Facts{Now: f.Now, Deposit: grant.Deposit{Time: g.Iat, Key: f.Key}, Holder: grant.Party{Record: f.Passport},
 		Provider: grant.Party{Record: &registry.Record{Roles: []registry.Role{registry.RoleProvider}},

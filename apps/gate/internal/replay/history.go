@@ -9,11 +9,11 @@ import (
 	"github.com/dcann/dcann/apps/gate/internal/trash"
 )
 
-// This file replays, from the journal, the deletions and undeletions of a single file. The store may have lost these events, for
+// This file replays the deletions and undeletions of a single file from the journal. The store may have lost these events, for
 // example in a restore. A file has at most one live version, and any number of deleted or overwritten versions in the trash.
 //
-// Events are ordered by a counter that rises within the holder's account. Each journal entry carries a counter. A version records
-// the counter of its upload. In File.Act, it also records the counter of its last delete or undelete.
+// Events are ordered by a counter that rises within the holder's account. Each journal entry carries such a counter. Each version
+// stores the counter of its upload in File.Counter, and the counter of its last delete or undelete in File.Act.
 
 // fileHistory decides which version of a file is live. Several gates may replay their journals one after another, and the result
 // must not depend on their order. To ensure that, each replay saves its findings in the versions' rows, where the next replay
@@ -28,7 +28,7 @@ import (
 // rows.TrashItem.Instead. If a later entry undeletes v2, then v1 comes back.
 type fileHistory struct {
 	versions []*pastVersion        // the live version, if there is one, comes first
-	lost     rows.LostFileVersions // the newest delete and undelete of versions that the store has lost
+	lost     rows.LostFileVersions // the counters of the newest delete and undelete among the lost versions
 }
 
 type pastVersion struct {
@@ -77,9 +77,9 @@ func (h *fileHistory) apply(a journal.Entry) {
 	}
 }
 
-// The current method normally returns the version with the highest counter. However, if this replay has not changed that version,
-// the method prefers the live version, if there is one. An earlier release may have undeleted the live version without raising
-// its counter.
+// The current method returns the only version that may be live. That is normally the version with the highest counter. If this
+// replay has not changed that version, an existing live version takes priority. The reason is that an earlier release may have
+// undeleted the live version without raising its counter.
 func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {

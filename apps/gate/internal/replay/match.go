@@ -28,7 +28,7 @@ type matcher struct {
 
 const (
 	namedSlots  = 1 << 20
-	replayBatch = 100_000 // limits the entries in memory
+	replayBatch = 100_000 // the maximum number of entries in memory
 )
 
 func newMatcher(tempDir string) *matcher {
@@ -67,7 +67,7 @@ func (m *matcher) addRows(ctx context.Context, s rows.Store) error {
 		if err := m.addRow(rows.HashedAlias(id), rows.PrefixAccount+id); err != nil || !m.erases {
 			return err
 		}
-		// A customer who joined under an earlier release may have no row with the time of joining.
+		// A customer who joined under an earlier release may have no CustomerRow, so also add the alias that an empty row gives.
 		return m.addRow(accounts.CustomerRow{}.JournalAlias(registry.ID(id)), rows.PrefixCustomer+id)
 	})
 	if err != nil {

@@ -180,8 +180,8 @@ func (r *Replayer) erase(ctx context.Context, passport registry.ID, entry journa
 	return erase.ReplayErasure(ctx, r.store, r.now, passport)
 }
 
-// cancel removes an invitation in three cases: the invitation was cancelled, its customer was erased, or the store has lost the
-// write that redeemed it. The key identifies one of the invitation's rows.
+// cancel removes an invitation that was cancelled, or whose customer was erased. It also removes a redeemed invitation if the
+// store has lost the redemption, so that the code cannot be used twice. The key identifies one of the invitation's two rows.
 func (r *Replayer) cancel(ctx context.Context, key, hash string, entries []journal.Entry) error {
 	cancelled := slices.ContainsFunc(entries, func(e journal.Entry) bool { return e.Version != journal.InvitationRedeemed })
 	return r.store.Update(ctx, registry.ID(rows.PrefixInvitation+hash), func(t *rows.Txn) error {
@@ -207,7 +207,7 @@ func (r *Replayer) folder(ctx context.Context, p rows.Folder, last journal.Entry
 		switch {
 		case last.Kind == journal.EntryDelete && current.Deleted == "":
 			r.trash.DeleteFolder(t, current, last.Version)
-			if last.Version == journal.DeletedByProvider { // the provider deleted the folder, not its holder
+			if last.Version == journal.DeletedByProvider {
 				trash.MarkRemovedIfNoFolders(t, current.Holder)
 			}
 		case last.Kind == journal.EntryUndelete && current.Deleted != "":
@@ -275,7 +275,7 @@ func (r *Replayer) files(ctx context.Context, p rows.Folder, byName map[string][
 	subject := p.JournalAlias()
 	prefix := rows.PrefixTrash + string(p.Holder) + "/"
 
-	// Find the names behind the aliases, among the live files and in the trash.
+	// Entries identify a file only by a hash of its name. To find the real names, hash the name of each live or trashed file.
 	found := map[string][]string{} // file name -> keys of its versions in the trash
 	err := rows.ForEachRow(ctx, r.store, rows.PrefixFile+p.Path+"/", func(name string, _ rows.RawValue) error {
 		if byName[rows.HashedAlias(subject, name)] != nil {

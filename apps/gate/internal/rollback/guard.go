@@ -37,7 +37,8 @@ type Guard struct {
 	log       *slog.Logger
 	readOnly  bool
 
-	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
+	// Requests may use the store only while verified >= generation(). A suspected rollback increments invalidations, which raises
+	// the generation and so forces a new verification.
 	invalidations, verified atomic.Uint64
 
 	state atomic.Pointer[RestoreState] // the pointer is replaced whenever earlier reads of the store may be wrong
@@ -54,13 +55,13 @@ type Guard struct {
 
 	mu sync.Mutex
 
-	// journaledKeys lists the job rows whose entries have reached the journal. The next heartbeat deletes these rows. They exist
-	// because an update also stores each journal entry as a job row, in case the append to the journal fails.
+	// An update also stores each journal entry as a job row, in case the append to the journal fails. journaledKeys lists the job
+	// rows whose entries have been appended. The next heartbeat deletes these rows.
 	journaledKeys []string
 
 	// checkLock is a mutex that supports a timeout. It is held during a verification, and guards the fields below.
 	checkLock chan struct{}
-	// The first replay sets needsReplay and stampsMissing to false.
+	// needsReplay is true from startup until the journal has been replayed. That replay also clears stampsMissing.
 	needsReplay   bool
 	stampsMissing bool // the gate's last run saved no stamps for this store
 
@@ -76,8 +77,8 @@ type Guard struct {
 type RestoreState struct {
 	restored int64 // Unix time of the last restore or rollback; 0 if there was none
 
-	// A grant is paused if its rows.Grant.Restored is older than this time. A paused grant allows nothing, because the store may
-	// have lost its revocation.
+	// paused is the time of the latest restore that still awaits a journal, or 0. A grant whose rows.Grant.Restored is older
+	// allows nothing, because the store may have lost its revocation.
 	paused int64
 }
 
@@ -123,7 +124,7 @@ func NewGuard(ctx context.Context, s rows.Store, c Options, j *journal.File, sto
 	case !hasCustomers: // a different store that has no customers
 		gd.stampsMissing = true
 		lastRun.LastWrite = 0
-	case lastRun.IsDataMissingFrom(storeRow): // an older store that gate.Config.AcceptLoss allows: treat it as rolled back
+	case lastRun.IsDataMissingFrom(storeRow): // the store lacks data, and the operator has accepted that: treat it as a rollback
 		gd.stamps.resume(lastRun.stamps)
 	default: // a restored or migrated store, or no marker file
 		gd.stampsMissing = true
@@ -270,7 +271,7 @@ func (gd *Guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 func (gd *Guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
 	defer gd.dirty.Store(true)
 
-	// Each concurrent update takes its own slot, which has its own stamp row, so that updates do not all wait for one row.
+	// Each update raises a stamp row. Concurrent updates take different slots, so that they do not all wait for the same row.
 	slot := gd.stamps.acquireSlot()
 	defer gd.stamps.releaseSlot(slot)
 	var committed *stampedTx

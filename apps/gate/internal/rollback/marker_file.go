@@ -56,8 +56,8 @@ func ReadMarkerFile(journalPath, journalID string) (marker LastRunMarker, _ erro
 		return marker, nil
 	}
 
-	// A read error needs no check of its own: the next two checks reject invalid text, and both return err. For a file that is
-	// readable but invalid, err is nil.
+	// If ReadFile failed, the text fails one of the next two checks, which then returns err. The same checks return a nil err for
+	// a file that is readable but invalid.
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	const minFields = 6 // with one stamp

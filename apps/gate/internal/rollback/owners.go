@@ -45,8 +45,8 @@ func IsStoreOwner(t *rows.Txn, storeID, journalID string) bool {
 	return len(owners) == 0 || slices.Contains(owners, journalID)
 }
 
-// DatabaseCopyName returns ownersRow.Branch, the name that distinguishes a promoted copy of a database from the original. The
-// original's name is empty.
+// DatabaseCopyName returns the name that a copy of a database gets when the operator promotes it to replace the original. For the
+// original database, it returns "".
 func DatabaseCopyName(t *rows.Txn, storeID string) string {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {

@@ -31,7 +31,7 @@ const (
 	heartbeatInterval = 10 * time.Second
 	// JournalActivePeriod is how long a journal is considered in use after its gate's last heartbeat.
 	JournalActivePeriod = time.Hour
-	// maxLost is the number of lost time spans that a store keeps. If there are more, the two oldest are merged.
+	// maxLost limits the number of periods in LossHistory.Lost. If there are more, the two oldest are merged.
 	maxLost = 16
 	// showLost is how long holders are told about a time span in which writes were lost.
 	showLost = 90 * 24 * time.Hour
@@ -155,7 +155,7 @@ func (gd *Guard) verify(ctx context.Context) error {
 		var past LossHistory
 		var offset int64 // the store contains this gate's journal up to this byte
 		var behind bool
-		var stopped map[string]int64 // the gates that have shut down cleanly
+		var stopped map[string]int64 // the journal size of each gate that has shut down cleanly, by journal ID
 		err := gd.stamps.store.View(ctx, func(t *rows.Txn) error {
 			behind = gd.stamps.storeIsBehind(t, seen)
 			// Read rows.KeyGate before rows.KeyRollbacks. The two rows are written together.
@@ -185,7 +185,7 @@ func (gd *Guard) verify(ctx context.Context) error {
 		case gd.needsReplay || awaited: // at startup, or after a rollback
 			gd.invalidations.Add(1)
 			err = gd.catchUp(ctx, offset, awaited)
-		default: // the store is up to date
+		default:
 			gd.stopped = stopped
 			gd.adoptRestoreState(storeRow.Restored, past)
 			gd.verified.Store(generation)
@@ -304,14 +304,14 @@ func (gd *Guard) heartbeat(ctx context.Context, afterReplay func(*LossHistory)) 
 	gd.dirty.Store(false)
 
 	gd.mu.Lock()
-	// Read journaledKeys before the journal's size, so that all their entries lie within that size. These jobs are deleted below,
-	// and an entry beyond the stored offset must keep its job.
+	// Read journaledKeys before the journal's size, which becomes the stored offset. These jobs are deleted below, and a job may
+	// be deleted only if its entry lies before that offset.
 	journaledKeys := gd.journaledKeys
 	gd.mu.Unlock()
 
-	// Read the journal's size first, and the stamps afterwards. A change is appended to the journal only after it was committed
-	// or became pending. The stamps therefore include the commit of every non-pending entry up to that size. If nothing is
-	// pending, a store with these stamps has every entry up to that size.
+	// The stored offset promises that the store has every entry before it. To keep that promise, read the journal's size before
+	// the stamps. An entry is appended only after its change has been committed or added to gd.pending. If nothing is pending, a
+	// store that has reached these stamps therefore has every entry up to that size.
 	now := gd.now()
 	size, err := gd.journal.Size()
 	if err != nil {

@@ -85,7 +85,7 @@ func TestRollbackPausesGrantsWhileJournalIsMissing(t *testing.T) {
 	for name, test := range map[string]struct {
 		stamp     int64
 		otherIdle time.Duration // the age of the other gate's heartbeat
-		// The map "stopped" holds the size of the other gate's journal at that gate's clean stop. The stored offset is 100.
+		// The map "stopped" holds the size of the other gate's journal when that gate stopped. The store has the first 100 bytes.
 		stopped      map[string]int64
 		lost, paused bool
 	}{

@@ -148,8 +148,7 @@ func stampKey(journal string, slot int) string {
 	return rows.PrefixJournalOffset + journal + "/" + strconv.Itoa(slot)
 }
 
-// StoredCommitStamp returns the store's guardSlot stamp for the gate with this journal. That gate's Guard raises the stamp with
-// its own updates, such as heartbeats.
+// StoredCommitStamp returns the stored stamp in guardSlot of the gate with this journal. Heartbeats raise that stamp.
 func StoredCommitStamp(t *rows.Txn, journalID string) (stamp int64) {
 	t.Get(stampKey(journalID, guardSlot), &stamp)
 	return stamp
@@ -172,8 +171,8 @@ func (s *stamps) storeIsBehind(t *rows.Txn, seen []int64) bool {
 	return false
 }
 
-// The forget method zeroes each remembered stamp that has not changed since the "seen" snapshot. Call it only after the rollback
-// has been recorded in the store.
+// The forget method zeroes the remembered stamps, so that the same rollback is not detected again. It keeps any stamp that has
+// changed since the "seen" snapshot. Call it only after the rollback has been recorded in the store.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {
 		for slot, stamp := range seen {

@@ -9,7 +9,7 @@ import (
 )
 
 // The server log and the revocation journal outlive an erased customer, so they must not contain passport identifiers or file
-// names. They contain aliases instead, which are hashes.
+// names. They contain pseudonyms instead. A pseudonym, also called an alias, is a hash of the real name.
 
 // HashedAlias returns the hash that replaces a passport, a customer's folder or a file name in the server log and the revocation
 // journal.

@@ -16,9 +16,8 @@ type FolderClaim struct {
 	State            ClaimState
 	Counter          int64 // orders the journal's entries for this customer and folder
 
-	// Reserved is true if this claim may be the store's only record of the upstream folder, with no Folder row or PrefixLeftovers
-	// row. A reserved claim keeps the folder from being assigned to another passport, and lets the customer's erasure find the
-	// folder.
+	// Reserved is true if the store may have no other record of the upstream folder (no Folder or PrefixLeftovers row). A
+	// reserved claim keeps the folder from being assigned to another passport, and lets the customer's erasure find the folder.
 	Reserved bool   `cbor:",omitempty"`
 	Name     string `cbor:",omitempty"` // the real name of a reserved folder, if known
 }

@@ -7,7 +7,7 @@ import "github.com/dcann/dcann/registry"
 // assigned that folder.
 type LeftoverFilesReason bool
 
-// The causes of leftovers.
+// The reasons why files may be left at the upstream.
 const (
 	LeftByMove     LeftoverFilesReason = false // a move deleted only the files that it had copied
 	FailedDeletion LeftoverFilesReason = true  // the gate deleted the folder, but cannot be sure that the upstream removed everything
@@ -37,7 +37,7 @@ func (t *Txn) ForgetLeftoverFolder(passport registry.ID, folder string) {
 	}
 }
 
-// HasLeftoverFilesFromMove reports whether the folder has leftovers because its strand was moved to another vault.
+// HasLeftoverFilesFromMove reports whether files may remain at the upstream because the folder's strand moved to another vault.
 func (t *Txn) HasLeftoverFilesFromMove(folder Folder) bool {
 	var cause LeftoverFilesReason
 	return t.Get(leftoversKey(PassportAlias(folder.Holder), t.UpstreamFolderName(folder.Path)), &cause) && cause == LeftByMove

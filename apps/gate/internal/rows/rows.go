@@ -48,12 +48,12 @@ const (
 // a key, a time is a TimeKey string.
 const (
 	KeyGate           = "!gate"      // StoreInfo; sorts first
-	KeyConsents       = "!ok-losses" // gate.usedConsents
+	KeyConsents       = "!ok-losses" // gate.usedConsents: the --accept-loss values that have been used
 	KeyCopy           = "!is-copy"   // ownership.CopiedStoreRow
 	KeyFilesAt        = "!files-at"  // gate.filesLocation
 	KeyIdentity       = "!identity"  // Identity
 	KeyLoss           = "!loss"      // the time of the last accepted loss of files
-	KeyMonth          = "!month"     // the last month for which the usage meter's pass ran
+	KeyMonth          = "!month"     // the last month for which the monthly storage scan has finished
 	KeyOwners         = "!owners"    // rollback.ownersRow
 	KeyIntegrityCheck = "!scrub"     // IntegrityCheckProgress
 	KeyRollbacks      = "!rollbacks" // rollback.LossHistory
@@ -137,8 +137,8 @@ func CheckFormatVersion(dataName string, version, maxVersion int) error {
 
 // Account is what the gate stores about a passport or a company.
 type Account struct {
-	// Keys and Seq come from the party's registry record, as last verified by any gate. Proved is the Unix time of the record's
-	// proof.
+	// Keys and Seq are copied from the registry record of the passport or company, as last verified by any gate. Proved is the
+	// Unix time at which the registry's proof showed that record to be current.
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
@@ -263,8 +263,8 @@ type File struct {
 	Lost *LostFileVersions `cbor:",omitempty"`
 }
 
-// LostFileVersions describes the file versions that the store has lost. It holds two counters from the journal entries for those
-// versions: one from the newest delete, and one from the newest undelete.
+// LostFileVersions summarises the journal entries for those versions of a file that the store has lost. It holds the account's
+// counter at the newest delete, and at the newest undelete.
 type LostFileVersions struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.

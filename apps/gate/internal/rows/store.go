@@ -21,10 +21,9 @@ type Store struct {
 	Rows  storage.Rows
 	cache *rowCache
 
-	// After a commit, Update starts background work in the next two queues. Either queue may be nil.
+	// CountQueue and NoticeQueue run the background work that Update requests after a commit. Either may be nil.
 	//
-	// CountQueue counts the file changes for subscribed grants. Each of its tasks has the same key as a row under
-	// PrefixUncounted.
+	// CountQueue adds file changes to the counts of subscribed grants. A task's key identifies a row under PrefixUncounted.
 	CountQueue  *tasks.Queue
 	NoticeQueue *tasks.Queue // notifies companies of new receipts; keyed by company
 }

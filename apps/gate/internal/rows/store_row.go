@@ -20,9 +20,9 @@ type StoreInfo struct {
 	// rollback.LastRunMarker.LastWrite.
 	Migrated int64 `cbor:",omitempty"`
 
-	ID     string         `cbor:",omitempty"` // the store's ID; set only after an upgrade has replaced Secret
+	ID     string         `cbor:",omitempty"` // the store's ID, saved by UpgradeFormat; if empty, the ID is a hash of Secret
 	Tokens []TokenSecret  `cbor:",omitempty"` // the current token secret and the previous one
-	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's signing keys that were reported stolen before Tokens was generated
+	Thefts []jws.Multikey `cbor:",omitempty"` // the provider's signing keys whose reported theft has already revoked Tokens
 }
 
 // TokenSecret is an HMAC key of access tokens.
@@ -42,8 +42,8 @@ func (r StoreInfo) StoreID() string {
 // IsStoreUnused reports whether neither a gate nor a restore has written to the store.
 func (r StoreInfo) IsStoreUnused() bool { return r.Secret == nil && r.Restored == 0 }
 
-// UpgradeFormat upgrades the row to FormatSecrets. It replaces Secret, which older formats used as a permanent token key, and
-// keeps the store's ID.
+// UpgradeFormat upgrades the row to FormatSecrets. It replaces Secret, which older formats used as a permanent token key. The
+// store's ID was derived from the old Secret, so the method first saves it in the ID field.
 func (r *StoreInfo) UpgradeFormat() {
 	if r.Format >= FormatSecrets {
 		return

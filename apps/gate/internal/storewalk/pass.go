@@ -25,20 +25,20 @@ type Pass struct {
 	Hold func(context.Context) error
 }
 
-// Stage is one scan within a pass. It resumes after the position resumeAfter. For a new scan, resumeAfter is empty. For an
-// interrupted scan, it is a prefix of a position that the stage reported to its ProgressFunc.
+// Stage is one scan within a pass. It visits the items that come after resumeAfter, which is empty for a new scan. After an
+// interruption, resumeAfter is the last saved position, truncated to positionChars characters.
 type Stage func(ctx context.Context, resumeAfter string, reportProgress ProgressFunc) error
 
-// ProgressFunc is a stage's progress callback. All work up to the position is finished, and itemsVisited counts the items
-// since the last call.
+// ProgressFunc is called by a stage to report that it has finished all work up to a position, such as a row's key. itemsVisited
+// is the number of items since the previous call.
 type ProgressFunc func(position string, itemsVisited int) error
 
 const (
 	passPause = 100 * time.Millisecond // pause after every rows.PageSize items
 	passSave  = 10 * time.Second       // the time between two saves of the position
 
-	// positionChars is how many characters of a position are stored. The stored part must be too short to identify a passport,
-	// because the passport may be erased later.
+	// positionChars is how many characters of a position are stored. A position can contain a passport ID, which must not outlive
+	// the customer's erasure. The stored part is therefore too short to identify the passport.
 	positionChars = 21
 )
 
@@ -106,7 +106,7 @@ type Runner struct {
 	// and each would keep a database connection open.
 	Polling chan struct{}
 
-	row, stored PassState // row is the current state; stored is what this gate last saw in the store
+	row, stored PassState // row is the run's state in memory; stored is the state that this gate last read or wrote
 	retryAt     time.Time // after a failed run, the earliest time for the next attempt
 }
 
@@ -196,7 +196,7 @@ func (r *Runner) step(ctx context.Context, after string, items int) error {
 	return ctx.Err()
 }
 
-// The save method writes the row and renews the lease, unless another gate or a rollback has changed the row.
+// The save method stores the run's state and renews the lease. It fails if another gate or a rollback changed the stored state.
 func (r *Runner) save(ctx context.Context) error {
 	r.row.Lease = rows.TaskLease{Journal: r.Journal, Renewed: r.Now().Unix()}
 	return r.write(ctx)

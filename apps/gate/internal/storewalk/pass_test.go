@@ -49,15 +49,15 @@ func TestStoreWalkIsThrottledAndResumable(t *testing.T) {
 		for _, c := range []struct {
 			name        string
 			journal     string        // identifies the gate
-			pause       time.Duration // before the run
+			pause       time.Duration // the wait before the run starts
 			life        time.Duration // the time until the run is cancelled
 			least, most int           // expected range of visits
 		}{
-			// 35 seconds at ten pages a second are 350 visits.
+			// At ten pages a second, a run of 35 seconds visits 350 pages.
 			{name: "the first run", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
 			{name: "another gate during the lease", journal: "b", pause: 0, life: time.Hour, least: 0, most: 0},
 			{name: "a restart", journal: "a", pause: 0, life: 35 * time.Second, least: 349, most: 351},
-			// 300 of the 1,000 pages are left, plus those that were visited after a position was last saved.
+			// 300 of the 1,000 pages are left. The run also repeats the pages that were visited after the last saved position.
 			{name: "another gate after the lease", journal: "b", pause: rows.TaskLeaseTTL, life: time.Hour, least: 300, most: 410},
 			{name: "after the end", journal: "a", pause: rows.TaskLeaseTTL, life: time.Hour, least: 0, most: 0},
 		} {

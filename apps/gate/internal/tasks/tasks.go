@@ -8,8 +8,8 @@ import (
 // maxTasks limits the number of keys in a Queue, to bound its memory. Further keys are dropped.
 const maxTasks = 10_000
 
-// Queue runs background tasks, with one goroutine per key. If a key is triggered during its run, even several times, the task
-// runs once more.
+// Queue runs background tasks, with one goroutine per key. If RequestRun is called for a task that is already running, the task
+// runs once more afterwards. Several such calls cause only one extra run.
 type Queue struct {
 	added chan string // keys that have no goroutine yet
 
@@ -42,8 +42,8 @@ func (q *Queue) RequestRun(taskKey string) {
 	}
 }
 
-// RunTasks calls run() for each triggered key until ctx is cancelled. If the key is triggered again during the call, RunTasks
-// calls run() once more. To avoid the extra call, run() can receive the trigger from its "retriggered" channel.
+// RunTasks calls run() for each key passed to RequestRun, until ctx is cancelled. A request that arrives during the call causes
+// one more call. Alternatively, run() can handle that request itself, by receiving from its "retriggered" channel.
 func (q *Queue) RunTasks(ctx context.Context, run func(ctx context.Context, key string, retriggered <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()

@@ -151,8 +151,8 @@ func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.ClientSource
 	return caller, nil
 }
 
-// lastKeys returns the newest keys that any of the provider's gates has verified within MaxProofAgeDuringOutage. It uses the keys
-// in the account if this gate's cached record is unproved, or if the account has a newer version.
+// lastKeys returns the client's newest keys that any of the provider's gates has verified within MaxProofAgeDuringOutage. These
+// are normally the keys in the record p. If p has no recent proof or is outdated, they are the keys in the account.
 func lastKeys(p *lookups.ResolvedRecord, a rows.Account, now time.Time) (grant.Party, error) {
 	keys := p.PartyIfFresh(MaxProofAgeDuringOutage, now)
 	err := lookups.RequireProvedRecord(keys)

@@ -6,10 +6,9 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// This file reports that a grant has ended even if the store has lost the grant, as after a restore from an older backup. The
-// revocation journal holds only the grant ID, so a replayed row does not name the company. The client therefore supplies the
-// signed grant, which shows that the grant was issued to this client. The ID is a hash of the grant, so the client cannot
-// substitute a different company.
+// This file tells a company that its grant has ended even if the store has lost the grant, as after a restore from an older
+// backup. A journal replay recreates the grant's row, but the journal does not name the company. The client therefore proves that
+// it is the company by supplying the signed grant. The grant's ID is a hash of that text, so the client cannot alter it.
 
 // maxSuccessors limits the rows that one unauthenticated request reads. Clients do not follow a longer chain of replacement
 // grants.
@@ -23,8 +22,7 @@ func lostEnding(t *rows.Txn, name grant.Name, text string, client registry.ID) (
 		return grant.Deposit{}, false
 	}
 
-	// Txn.Get is not used, because it reports a damaged row as revoked. That report would make the company delete the data of a
-	// live grant.
+	// Txn.Get would report a damaged row as revoked, and the company would then delete the data of a live grant.
 	var row rows.Grant
 	key := rows.PrefixGrant + string(name)
 	value, found := t.GetBytes(key)

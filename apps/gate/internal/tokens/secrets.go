@@ -38,8 +38,8 @@ type Secrets struct {
 
 type cachedSecrets struct {
 	row   rows.StoreInfo
-	read  time.Time              // when the read began
-	state *rollback.RestoreState // the guard's state when the read began
+	read  time.Time              // when the gate began to read the row from the store
+	state *rollback.RestoreState // the rollback guard's state at that time
 }
 
 // The load method reads the rows.StoreInfo row, makes sure that the store was not rolled back, and caches the row.

@@ -169,9 +169,9 @@ func (tk *Service) authenticate(ctx context.Context, from limit.ClientSource, a 
 	// The verify function checks the assertion against the newest known keys, from the registry record p or from the client's
 	// account.
 	//
-	// If the check fails and p has no recent proof, the error reports only the missing proof, so as not to reveal whether the
-	// client has an account. The exception is a record that a gate once verified and the registry has lost (p.Missing): then the
-	// function returns the check's own error. That can happen only to a client with an account.
+	// If p has no recent proof, only a client with an account gets as far as the signature check. A signature error would reveal
+	// that the account exists, so the function reports the missing proof instead. The exception is p.Missing, a record that a
+	// gate once verified and the registry has since lost. That case arises only for a client with an account anyway.
 	verify := func(p *lookups.ResolvedRecord) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.Now())
 		if err != nil {

@@ -51,8 +51,8 @@ func (tr *Bin) keep(t *rows.Txn, p rows.Folder, name string, f rows.File) (id st
 // ReplaceFile stores newFile at the target, or deletes the file there if newFile is nil. It moves the old version to the trash.
 // If it deletes the file, it also adds an entry to the revocation journal.
 //
-// The withTrashChange argument is added to the account's Held total. That total grows with a new upload, but not when a file
-// enters or leaves the trash.
+// withTrashChange is the change in the account's usage including the trash (Account.Held). It is the size of a new upload, and
+// zero when a file only enters or leaves the trash.
 func (tr *Bin) ReplaceFile(t *rows.Txn, target rows.FileLocation, newFile *rows.File, withTrashChange rows.Usage) {
 	var counter int64
 	if p := (rows.Folder{}); newFile == nil && t.Get(rows.PrefixStrandFolder+target.Path, &p) {
@@ -68,8 +68,8 @@ func (tr *Bin) ReplaceFile(t *rows.Txn, target rows.FileLocation, newFile *rows.
 	tr.ReplaceFileWithoutJournal(t, target, newFile, withTrashChange, counter)
 }
 
-// ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. deletionCounter may be 0.
-// The result is the key of the old version in the trash.
+// ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. deletionCounter is the counter of the deletion's
+// journal entry, or 0 if there is none. The result is the key of the old version in the trash.
 func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, target rows.FileLocation, newFile *rows.File, withTrashChange rows.Usage,
 	deletionCounter int64) (trashKey string) {
 	var p rows.Folder

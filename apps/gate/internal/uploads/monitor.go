@@ -18,7 +18,7 @@ var ErrClientGone = errors.New("the client has disconnected")
 
 // TransferMonitor aborts an upload or a download that is no longer allowed.
 type TransferMonitor struct {
-	// checkEnded is a cheap check that the grant has not ended. It runs for each chunk, and is nil for a holder.
+	// checkEnded cheaply checks, for each chunk, that the grant has not ended. It is nil for a holder, who needs no grant.
 	checkEnded   func() error
 	checkAllowed func() error // the full access check, which runs once a second
 

@@ -93,7 +93,7 @@ func (us *Limiter) BeginUpload(r *http.Request, connection *http.ResponseControl
 	}
 
 	maxSize := us.MaxFileBytes
-	// Start above maxSize, because the LimitSize call below sets the size error only if it lowers the limit.
+	// Set the limit one byte too high, so that the LimitSize call below lowers it. Only then does LimitSize set the size error.
 	u := &Upload{MediaType: mediaType, DeclaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.HasRoom}
 	u.connection = connection
 	// After End, every Read fails: the request's body must not be read once the handler has returned.
@@ -120,7 +120,7 @@ func (us *Limiter) BeginUpload(r *http.Request, connection *http.ResponseControl
 		if u.err != nil { // the handler may have returned, and the connection may be serving another request
 			return nil
 		}
-		_ = connection.SetWriteDeadline(deadline.Add(chunkTimeout)) // for the response
+		_ = connection.SetWriteDeadline(deadline.Add(chunkTimeout)) // leave time to write the response
 		return connection.SetReadDeadline(deadline)
 	}
 
@@ -198,8 +198,8 @@ func (u *Upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// PreferReadError returns the upload's read error if err is non-nil and reading failed. Otherwise it returns err. The method is
-// needed because storage backends wrap a reader's error in many ways.
+// PreferReadError takes a storage backend's error. If that error is non-nil and reading the upload has failed, it returns the
+// original read error instead. Backends wrap a reader's error in many ways, so callers cannot reliably unwrap it.
 func (u *Upload) PreferReadError(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
