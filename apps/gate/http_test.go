@@ -201,7 +201,7 @@ func TestGateReturns503DuringBucketOutage(t *testing.T) {
 			t.Errorf("got the headers %v, want Retry-After", answer.Header)
 		}
 
-		// The request ID in the client's error leads the operator to the log line with the cause.
+		// The client's error has a request ID, with which the operator can find the cause in the server log.
 		refusal, _ := errors.AsType[*grant.Error](s.read(s.holder()))
 		s.notContains(refusal.Error(), refusal.RequestID)
 		line := regexp.MustCompile(`route=data request_id=` + refusal.RequestID + ` .*secret.internal`)

@@ -166,7 +166,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 		}
 		s.notContains(s.path, "anna")
 
-		// Only Alice can redeem the code again, and doing so does not undo the provider's later changes.
+		// Only Alice can redeem the code again, and her second redemption does not undo the provider's later changes.
 		s.wantReason(vault.InvitationNeeded, errOf(s.redeem(s.NewPassport(), code)))
 		s.noError(s.vault.Gate.UnassignFolder(t.Context(), "a/1"))
 		again := must(s.redeem(s.alice, code, "files", "files-3"))

@@ -100,7 +100,7 @@ func TestGateServesOldAndNewURLAfterEndpointChange(t *testing.T) {
 		"a shorter path": {oldURL + "v1/", oldURL},
 	}
 
-	// A gate must be able to learn of its new URL from any of these requests.
+	// Each of these can be the first request to arrive at the new URL, and must make the gate notice that its URL has changed.
 	firstRequests := map[string]func(*movingVault, string){
 		"metadata": func(s *movingVault, to string) { s.noError(s.readAt(to)) },
 		"token":    func(s *movingVault, to string) { s.equal("status", s.tokenStatus(to, to), http.StatusOK) },
@@ -181,7 +181,7 @@ func TestUnknownGateURLsDoNotCauseLookupFlood(t *testing.T) {
 			t.Errorf("20 unknown audiences caused %d lookups, want at most 2", lookups)
 		}
 
-		// Despite the limit on lookups, the gate notices a real change of URL within the same second.
+		// The gate rate-limits these lookups, but still notices a real change of URL within the same second.
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
 		s.vault.PublishChanges()
 		s.equal("status", s.tokenStatus(newURL, newURL), http.StatusOK)
@@ -231,7 +231,7 @@ func TestGateWarnsOfChangedRotationKeys(t *testing.T) {
 		s.vault.PublishChanges()
 		expect(time.Minute, true)
 
-		// Neither a restart nor a later update hides the change.
+		// The warning remains after a restart of the gate, and after a later update of the provider's record.
 		s.vault.Endpoints = endpointsAt(newURL, oldURL)
 		s.vault.PublishChanges()
 		s.restart(func(*gate.Config) {})

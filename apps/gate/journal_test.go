@@ -97,7 +97,7 @@ func (s *journalScene) routeTo(g *gate.Gate) *gate.Gate {
 	return g
 }
 
-// Arguments for rollBack. They set whether the store reports a new connection, as it does after a failover.
+// Arguments for the function that snapshot returns. They set whether the store reports a new connection, as after a failover.
 const (
 	withReconnect    = true
 	withoutReconnect = false
@@ -276,8 +276,8 @@ func TestRestoreReplaysEveryKindOfJournalEntry(t *testing.T) {
 		s.CreateMissingStores(c)
 		journal := must(os.ReadFile(c.Revocations))
 
-		// The journal is passed twice, but each entry must be counted once. The call to act() ended two grants, and made eight
-		// other changes.
+		// The restore gets the same journal twice, but must count each entry once. act() ended two grants, and made eight other
+		// changes.
 		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs,
 			gate.RestoreOptions{Journals: []io.Reader{bytes.NewReader(journal), bytes.NewReader(journal)}}))
 		s.equal("revoked grants", done.Revoked, 2)
@@ -495,7 +495,6 @@ func TestDamagedJournalLeavesGrantsPaused(t *testing.T) {
 		s.noError(s.vault.Gate.Close())
 		rollBack(withoutReconnect)
 
-		// Corrupt the first revocation in the journal.
 		s.noError(os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
 		s.equal("warnings", len(warningsOf(s.start("a").ReadinessChecks(t.Context()))), 1)
 		s.checkForRollback()

@@ -65,8 +65,8 @@ func (s storeScene) scansAtStart(c gate.Config) int64 {
 	return counter.scans.Load()
 }
 
-// Replaying a deletion costs one scan of all accounts. The first start skips that scan if the restore has already replayed the
-// gate's whole journal. In every case, the deleted file stays deleted.
+// To replay a deletion, the gate must scan all accounts. Its first start skips that scan if the restore has already replayed the
+// whole journal. The deleted file must stay deleted whether or not the scan is skipped.
 func TestJournalIsNotReplayedAgainAfterRestore(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -153,7 +153,7 @@ func TestBlobsAreListedOnceForAllPendingErasures(t *testing.T) {
 		sibling.Revocations += "-sibling"
 		s.startIdleGate(sibling)
 
-		// Erase three passports, each with an orphan: a blob that no row refers to. A fourth orphan must stay.
+		// Erase three passports, each with an orphan: a blob that no row refers to. Another customer's orphan must be kept.
 		bob := s.NewPassport()
 		code, _ := s.invite(gate.Profile{Label: "Bob Berg"})
 		must(bob.SessionAt(s.vault).Place(ctx, "bob", code))

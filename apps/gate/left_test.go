@@ -17,8 +17,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// The method leave removes Alice's strand from her passport without telling the gate, as a move away from an unreachable vault
-// does.
+// The method leave removes Alice's strand from her passport without telling the gate. A wallet does the same when it moves a
+// strand away from an unreachable vault.
 func (s *scene) leave() {
 	s.alice.Strands = []registry.Digest{}
 	s.alice.PublishChanges()
@@ -131,7 +131,7 @@ func TestFolderRemovalNeedsRegistryOnlyForActiveGrants(t *testing.T) {
 	})
 }
 
-// wantErasing requires that Alice's erase has deleted her files, and has not ended her grant.
+// wantErasing checks that Alice's erasure is half done: her files are deleted, but her grant has not ended.
 func (s *scene) wantErasing(g *grant.Grant) {
 	s.Helper()
 	s.noError(s.vault.Gate.RunMaintenance(s.Context()))
@@ -220,8 +220,8 @@ func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
 	})
 }
 
-// An erase waits only while the registry is unreachable. If the registry responds without a valid proof, the erase stops the
-// grants instead of revoking them, because a revocation would make companies delete their data.
+// An erasure waits only while the registry is unreachable. If the registry responds without a valid proof, the erasure disables
+// the grants at this vault. It does not revoke them, because a revocation would make companies delete their data.
 func TestEraseFinishesDespiteInvalidRegistryProof(t *testing.T) {
 	loseChange := func(s *scene) {
 		backup := s.SnapshotRegistry()

@@ -21,8 +21,8 @@ const (
 	PartJournal = rollback.PartJournal
 )
 
-// consentLife is how long Config.AcceptLoss stays valid. To prevent reuse of the setting, the gate records each use in the store.
-// That record is lost if the store is lost, and then only this time limit prevents reuse.
+// consentLife is how long Config.AcceptLoss stays valid. The gate also records each use of the setting in the store, so that a
+// value works only once. If the store itself is lost, only this time limit prevents reuse.
 const consentLife = 24 * time.Hour
 
 // usedConsents is the row at rows.KeyConsents. It maps each part to the last AcceptLoss time used for it, in Unix seconds.
@@ -52,8 +52,8 @@ func readConsent(ctx context.Context, s rows.Store, c Config) (consent, error) {
 	return consent{c.AcceptLoss, c.LostParts}, nil
 }
 
-// check returns nil if the consent covers every loss. Otherwise it returns an error that reports all losses. A consent that names
-// no parts applies only if there is exactly one loss.
+// check returns nil if the operator has accepted every one of the losses. Otherwise it returns an error that lists them all. If
+// Config.LostParts is empty, the consent applies only when there is exactly one loss.
 func (c *consent) check(now time.Time, losses []rollback.MissingData) error {
 	if !c.at.IsZero() && c.parts == nil && len(losses) == 1 {
 		c.parts = []string{losses[0].Part}

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A restore loses the grants that are newer than its backup. If such a grant has ended, the journal records only the grant's
-// name. The grant's company must still be able to learn that the grant has ended. No one else may learn it.
+// A restore loses the grants that are newer than its backup. If such a grant has ended, only its name survives, in the journal.
+// The gate must still tell the grant's company that the grant has ended, and must tell no one else.
 func TestCompanyLearnsThatLostGrantHasEnded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		ctx := t.Context()

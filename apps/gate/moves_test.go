@@ -21,7 +21,7 @@ func (s *scene) freeze() {
 	s.noError(errOf(s.move(vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop.ID, Path: "s/new"}, Freeze: true})))
 }
 
-// lastByte is a function that acts as a reader. Read calls the function, and then returns one final byte.
+// lastByte is a reader that calls the function, and then returns one final byte.
 type lastByte func()
 
 func (f lastByte) Read(p []byte) (int, error) {
@@ -54,7 +54,7 @@ func TestFrozenFolderIsReadOnly(t *testing.T) {
 		s.wantReason(vault.Moving, errOf(shop.Append(ctx, s.path, slow())))
 		s.equal("listed files", len(must(s.holder().Files(ctx, s.path))), 1)
 
-		// Adding or editing the strand unfreezes the folder too.
+		// Creating the folder again unfreezes it too, and so does disclosing its strand.
 		s.equal("path", must(s.holder().Place(ctx, "purchases", "")).To.Path, "s/new")
 		s.noError(s.put("b.txt", "b"))
 		s.freeze()
@@ -102,7 +102,6 @@ func TestDestinationGateValidatesMoveAndEnforcesQuota(t *testing.T) {
 		s.noError(s.vault.Gate.RunMaintenance(t.Context()))
 		s.equal("from", must(s.holder().Move(t.Context(), "health", vault.PlaceRequest{Path: place.Path, Arrived: true})).From, from)
 
-		// Incomplete or contradictory requests are rejected.
 		for _, wrong := range []vault.PlaceRequest{
 			{Cancel: true},
 			{Path: s.path},

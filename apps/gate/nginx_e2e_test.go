@@ -91,7 +91,7 @@ func TestUploadsAndQuotaErrorsPassThroughNginx(t *testing.T) {
 				}
 			}
 
-			// A name that needs escaping passes unchanged.
+			// A file name that needs percent-encoding passes through nginx unchanged.
 			const name = "a folder/über 100%?.txt"
 			s.noError(s.put(name, large[:2<<20]))
 			s.equal("content is intact", must(s.get(s.shopSession(s.giveGrant(nil)), name)) == large[:2<<20], true)

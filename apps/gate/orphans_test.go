@@ -101,7 +101,7 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.addFolderWithFile(bob, "bob")
 	backup := s.backup(false)
 
-	// The restore will turn all of these into orphans.
+	// These files and folders are newer than the backup, so the restore will turn them into orphans.
 	s.noError(s.put("alice-file", "alice-file"))
 	s.addFolderWithFile(s.alice, "alice-place")
 	s.addFolderWithFile(bob, "bob-later")
@@ -133,8 +133,8 @@ func checkEraseRemovesOrphans(s storeScene) {
 	s.equal("traceable orphan", all[1], bobOrphans[0])
 }
 
-// checkReplayedEraseRemovesOrphans checks that a replayed erase removes the customer's restored rows and orphan. It must keep the
-// data that the customer stored after joining again.
+// checkReplayedEraseRemovesOrphans checks that replaying an erasure removes the customer's rows that the backup brought back, and
+// the customer's orphan. The replay must keep the data that the customer stored after joining again.
 func checkReplayedEraseRemovesOrphans(s storeScene) {
 	ctx := s.Context()
 	backup := s.backup(false)

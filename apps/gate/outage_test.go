@@ -80,8 +80,8 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 	}), transport
 }
 
-// During a registry outage, the age of the last proof limits what is allowed. The proof may be up to 5 minutes old for anything
-// new, an hour old for reading under a grant, and a day old for revoking.
+// During a registry outage, the gate relies on its last proof of a record. That proof may be up to 5 minutes old for creating
+// anything, an hour old for reading under a grant, and a day old for revoking.
 func TestAccessIsLimitedByProofAgeDuringOutage(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{

@@ -181,7 +181,7 @@ func TestRoutineDeploymentChangesDoNotRequirePromotion(t *testing.T) {
 	}
 }
 
-// prunedDir counts the attempts to remove old versions of the heartbeat.
+// prunedDir is a heartbeatDir that counts the attempts to delete old heartbeats, and can deny them.
 type prunedDir struct {
 	*heartbeatDir
 	attempts atomic.Int64

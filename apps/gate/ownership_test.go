@@ -113,7 +113,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	c := s.configOfCopy()
 	s.noError(s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
 
-	// The restore needs the original to be stopped.
+	// The restore fails while the original gate is running.
 	if err := s.restoreInto(backup, c); !errors.Is(err, gate.ErrBucketInUse) {
 		s.Fatalf("a restore beside the running gate: got %v, want %v", err, gate.ErrBucketInUse)
 	}
@@ -147,7 +147,7 @@ func checkCopyLosesNoFile(s storeScene) {
 	s.equal("stored files", s.storedFiles(), "late")
 }
 
-// A copy accepts an erase, but deletes the files only once it is promoted. It warns when the erase is overdue.
+// A restored gate accepts an erasure, but deletes the files only once it is promoted. It warns when the erasure is overdue.
 func TestEraseAtRestoredGateWaitsForPromotion(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)
@@ -236,7 +236,8 @@ func TestMigrationNeedsNoPromotion(t *testing.T) {
 	})
 }
 
-// A restore skips the files that were erased, purged or removed since the backup, and those of an unfinished erase.
+// A restore skips the files that were erased, purged or removed since the backup. It also skips the files of a customer who was
+// being erased during the backup.
 func TestRestoreSkipsErasedFiles(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := onHeartbeatDir(t)

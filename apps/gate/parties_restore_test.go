@@ -56,8 +56,7 @@ func TestRemovedKeyIsStillRejectedAfterRegistryRestore(t *testing.T) {
 		withPhone := *s.alice.Clone()
 		restore := backUp()
 
-		// The phone is stolen, and Alice removes its keys. The gate sees the removal, which is then lost in the registry's
-		// restore.
+		// The phone is stolen, and Alice removes its keys. The gate sees the removal before the registry's restore loses it.
 		s.alice.Record.Record = own
 		s.alice.PublishChanges()
 		s.noError(s.read(s.holder()))

@@ -36,7 +36,6 @@ func TestReceiptsCanBePagedNewestFirst(t *testing.T) {
 		}
 		slices.Reverse(want)
 
-		// Page backwards until a page is empty.
 		for _, limit := range []int{1, 3, 1000} {
 			var got []vault.ReceiptLine
 			for before, more := "", true; more; {
@@ -56,7 +55,6 @@ func TestReceiptsCanBePagedNewestFirst(t *testing.T) {
 			}
 		}
 
-		// Invalid queries are rejected.
 		for _, query := range []string{"before=x", "before=-1", "before=&after=1", "limit=0", "limit=1001"} {
 			answer, _ := s.send(as, "GET", "dcann/receipts?"+query, "")
 			s.equal("status for "+query, answer.StatusCode, http.StatusBadRequest)

@@ -20,9 +20,9 @@ import (
 // lost deletes and undeletes, but not the writes.
 func TestJournalOrderDoesNotAffectReplayedFile(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
-		// After the replay, the file must be at version 1 in two cases: the history ends with version 1, or it ends with a lost
-		// version that overwrote version 1. The file must be absent if the holder deleted version 1 itself, or if the last step
-		// was a deletion.
+		// Versions 2 and 3 cannot be recovered if the rollback loses them. The replay must therefore leave the file at version 1,
+		// except in two cases. The file must be absent if the holder deleted version 1 itself, or if the last step was a
+		// deletion.
 		cases := []struct {
 			kept string // the steps before the snapshot
 			lost string // the steps after the snapshot, which the rollback loses

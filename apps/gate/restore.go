@@ -16,8 +16,8 @@ type (
 	RestoreResult  = backup.Result
 )
 
-// The states in which a restore can find a revocation journal. The journal may be a copy, which can lack the last entries. It may
-// also be shorter than it was at the backup, or be missing.
+// The states in which a restore can find a revocation journal. A journal may be available only as a copy, which can lack the last
+// entries. A journal may also be missing, or be shorter than it was when the backup was made.
 const (
 	JournalCopy    = backup.JournalCopy
 	JournalShort   = backup.JournalShort

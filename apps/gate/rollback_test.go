@@ -57,7 +57,7 @@ func TestOlderFileVersionIsKeptIfNewerIsLost(t *testing.T) {
 		s.noError(s.put("overwritten", "first"))
 		s.noError(s.put("deleted", "first"))
 
-		// The rollback loses the second versions. Each first version survives, unless the holder deleted that version itself.
+		// The rollback loses version 2 of each file. Version 1 survives, unless the holder deleted version 1 itself.
 		rollBack := s.snapshot()
 		s.noError(s.holder().Delete(ctx, s.path, "deleted"))
 		for _, name := range []string{"overwritten", "deleted"} {

@@ -64,8 +64,9 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
 
-	// If the connection closes with unread data, a client that is still uploading may not see the error. To prevent that, discard
-	// a short request body before the response. Discard a longer one after the response, for a limited time (see call.linger).
+	// A client that is still uploading may miss the error if the connection closes with unread data. The router therefore
+	// discards the request body: a short body before the response, and a long one afterwards, for a limited time (see
+	// call.linger).
 	unread := c.drainBeforeError()
 	c.writeError(refusal)
 	rt.report(c, refusal.Reason, began)

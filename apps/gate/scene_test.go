@@ -80,7 +80,6 @@ func must[T any](v T, err error) T {
 // errOf returns only the error of a call.
 func errOf[T any](_ T, err error) error { return err }
 
-// noError fails the test immediately if err is not nil.
 func (s *scene) noError(err error) {
 	s.Helper()
 	if err != nil {

@@ -23,7 +23,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A shape is a type of record. The files of a shape are named SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson.
+// A shape is a type of data, such as "purchase". Its files are named SHAPE/MONTH.SOURCE.ndjson or SHAPE/current.ndjson.
 
 // limitToShapes limits a grant to three shapes, and to the months since January 2026.
 func limitToShapes(c *grant.Content) {
@@ -220,7 +220,7 @@ func TestPagedListingIncludesOnlyGrantedFiles(t *testing.T) {
 	})
 }
 
-// An open grant needs no token, but is still limited to its shapes and months.
+// An open grant lets anyone read without a token, but only the shapes and months that the grant names.
 func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
@@ -253,8 +253,8 @@ func TestSuccessorGrantCannotAddShapes(t *testing.T) {
 			return errOf(s.holder().Replace(t.Context(), old.Name, s.alice.GiveGrant(s.vault, c)))
 		}
 
-		// A successor is rejected if it has no limits, no first month, an earlier first month, or a new shape. A later first
-		// month is accepted.
+		// The replacement grant is rejected if it is wider than the old grant: it has no limits, no first month, an earlier first
+		// month, or an extra shape. A later first month is accepted.
 		s.wantReason(vault.Conflict, replace(""))
 		s.wantReason(vault.Conflict, replace("", "purchase"))
 		s.wantReason(vault.Conflict, replace("2025-12", "purchase"))
@@ -284,8 +284,8 @@ func TestGrantWithShapesSurvivesRestart(t *testing.T) {
 		detail := must(s.shopSession(g).Token(t.Context())).Details[0]
 		s.equal("classes", fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
 
-		// If a grant is limited to shapes, its row has the actions in a separate field, outside Content. An earlier release reads
-		// only Content, so it finds no actions.
+		// An earlier release cannot enforce shapes, so it must find no actions in this grant. It reads only Content, so the row
+		// stores the actions in a separate field.
 		row := decodeAsLegacy[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
 		s.equal("issuer", row.Content.Iss, s.alice.ID)
 		s.equal("actions", len(row.Content.Actions), 0)

@@ -46,7 +46,7 @@ func TestRevocationTakesEffectWhileSignerIsDown(t *testing.T) {
 		s := newScene(t, module.configure)
 		g := s.giveGrant(nil)
 		shop := s.shopSession(g)
-		// This read makes the gate sign the receipt, so later reads need no signature.
+		// The gate signs a receipt for this read. The next reads share that receipt, and need no signature.
 		s.noError(s.read(shop))
 
 		module.down.Store(true)

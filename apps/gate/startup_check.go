@@ -65,7 +65,7 @@ func (g *Gate) checkFilesAndUseConsent(ctx context.Context) error {
 		return err
 	}
 
-	// claimFiles writes to the store, which may be full. That must not keep the gate from serving, so only log such errors.
+	// claimFiles writes to the store, which may be full. A full store must not stop the gate, so only ErrDataMissing is fatal.
 	if err := g.claimFiles(ctx); errors.Is(err, ErrDataMissing) {
 		return err
 	} else if err != nil {
@@ -153,8 +153,8 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 		if storeRow.Secret == nil {
 			storeRow.Secret = rows.NewTokenSecret()
 			t.Put(rows.KeyGate, storeRow)
-			// Add this gate to the store's owners. That does not let it delete a restored store's files, because the row at
-			// rows.KeyCopy still forbids deletions at all gates.
+			// Add this gate to the store's owners. If the store was restored, the gate still cannot delete files, because the row
+			// at rows.KeyCopy forbids deletions at all gates.
 			rollback.PutStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseCopyName(t, storeRow.StoreID()))
 		}
 
@@ -167,7 +167,7 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 }
 
 // heartbeatAtStartup returns the heartbeat in the gate's bucket, if there is one. Like lostFiles, it fails only if the bucket is
-// down. If reading the heartbeat fails for another reason, the gate starts, and Gate.ReadinessChecks reports a warning.
+// down. After any other read error the gate still starts, and Gate.ReadinessChecks reports a warning.
 func heartbeatAtStartup(ctx context.Context, c Config) (ownership.Heartbeat, error) {
 	bucket, ok := c.Blobs.(storage.HeartbeatStore)
 	if !ok {
@@ -234,8 +234,8 @@ const findStore = `Mount the data disk, correct the setting data or store, or ru
 // maxProbes limits the number of blobs that a startup check examines.
 const maxProbes = 100
 
-// signOfEarlierStore returns evidence that the gate had another store before this empty one. It returns "" if there is no
-// evidence. It detects a missing disk even if the journal and the marker file have disappeared with that disk.
+// signOfEarlierStore looks for evidence that the gate used another store before this empty one, and describes it, or returns "".
+// This check detects an unmounted disk even if the journal and the marker file were on that disk too.
 func signOfEarlierStore(ctx context.Context, c Config) (string, error) {
 	var sign string
 	if c.Blobs != nil {
@@ -274,7 +274,7 @@ func lostFiles(ctx context.Context, s rows.Store, c Config) (*rollback.MissingDa
 		return lost("the customers' files are at an upstream, but the setting upstream is empty. Set it again"), nil
 	}
 
-	// Finding one existing blob is enough: it clears the loss and ends the sampling.
+	// One existing blob proves that the files are not all lost, and ends the sampling.
 	var loss *rollback.MissingData
 	err := sampleFiles(ctx, s, func(f rows.File) error {
 		if c.Blobs == nil {

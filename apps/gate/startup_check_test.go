@@ -231,7 +231,7 @@ func checkUpstreamDataLoss(s *scene) {
 	must(s.holder().Revoke(ctx, g.Name))
 }
 
-// checkAcceptLoss checks that the setting AcceptLoss lets the gate start on other stores, once.
+// checkAcceptLoss checks that AcceptLoss lets the gate start on stores that lack its data, and that each value works only once.
 func checkAcceptLoss(s storeScene) {
 	first := s.vault.Config
 	live := s.giveGrant(nil)
@@ -252,7 +252,7 @@ func checkAcceptLoss(s storeScene) {
 	s.NewPassport().AddStrand(s.vault, "his", registry.Granted)
 	s.wantStartRefused(s.configWith(noStores), "had customers") // AcceptLoss is still set, but does not cover newer data
 
-	// Go back to the first stores, which lack the file b. The time in between is reported as lost.
+	// Go back to the first stores, which lack the file b. The gate reports the time spent on the other stores as a lost period.
 	s.AdvanceClock(time.Second) // AcceptLoss needs a new time, because each value works only once
 	first.AcceptLoss, first.LostParts = s.Now(), []string{gate.PartStore, gate.PartFiles}
 	s.start(first)
@@ -311,7 +311,7 @@ func checkStaleMigrationRefused(s storeScene) {
 		backup := s.backup(false)
 		s.start(writable)
 		s.noError(s.read(s.holder())) // a read does not invalidate the backup
-		// Before the write, a migration from the backup succeeds.
+		// The backup is not stale yet, so a migration from it succeeds.
 		early := s.configWith(noRows)
 		s.noError(migrate(backup, early))
 		s.start(writable)

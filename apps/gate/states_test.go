@@ -75,8 +75,7 @@ func (s *scene) retire(r *gatetest.Record, key int, ago time.Duration) {
 	r.PublishChanges()
 }
 
-// The function down returns a step that takes a registry offline, and advances the clock by the given duration. The registry is
-// the one that hosts the given ID.
+// The function down returns a step that makes registry lookups of the given ID fail, and then advances the clock.
 func down(id func(*scene) registry.ID, lasting time.Duration) func(*scene) {
 	return func(s *scene) {
 		s.World.SetLookupFault(id(s), gatetest.RespondUnavailable)
@@ -195,7 +194,6 @@ func TestAccessDependsOnPassportCompanyAndProviderState(t *testing.T) {
 				began := s.Now()
 				must(shop.Token(ctx))
 
-				// Enter the state, and try each action.
 				state.enter(s)
 				s.ExpireCaches()
 				// Get a new token only if the token from before the state change has expired.

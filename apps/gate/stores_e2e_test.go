@@ -183,7 +183,7 @@ func checkRestoreToLocalStores(s *scene, gates [2]*gate.Gate) {
 	s.CreateMissingStores(c)
 	s.noError(errOf(gate.Restore(s.Context(), &backup, c.Rows, c.Blobs, gate.RestoreOptions{})))
 	s.vault.SetHandler(s.vault.StartAnotherGate())
-	s.ExpireCaches() // assertions from before a restore are refused
+	s.ExpireCaches() // the gate rejects client assertions from before a restore, so advance the clock
 	s.noError(s.read(s.holder()))
 }
 

@@ -61,7 +61,7 @@ func checkUpstream(w *gatetest.World, behind *upstream.Client) *scene {
 	s.equal("upstream items before the deletion", len(must(behind.List(t.Context(), other.Path))), 1)
 	deleteFolder := func() error { return s.holder().DeletePlace(t.Context(), "other", other.Path) }
 	err := deleteFolder()
-	// The loop needs no sleep, because each attempt blocks.
+	// Retry while the gate is still testing its upstream. Each attempt waits for that test, so the loop needs no sleep.
 	for errors.Is(err, vault.Unavailable) && strings.Contains(err.Error(), "testing its storage") {
 		s.ExpireCaches()
 		err = deleteFolder()

@@ -45,7 +45,7 @@ func (t *transfer) WriteHeader(status int) {
 	}
 
 	success := status/100 == 2 || status == http.StatusNotModified
-	// 412 and 416 reveal a file's time and size, so they need a receipt too.
+	// 412 and 416 reveal a file's modification time and size, so they need a receipt just as a successful read does.
 	reveals := success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
 	if reveals && t.begin != nil {
 		t.err = t.CheckAccessIfDue(t.renew)
@@ -110,8 +110,7 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	return sent, t.err
 }
 
-// The method result returns the reason why the response is incomplete, or nil. Its argument is the error from the code that wrote
-// to t.
+// The method result takes the error from the code that wrote to t. It returns why the response is incomplete, or nil.
 func (t *transfer) result(err error) error {
 	if t.err != nil {
 		err = t.err

@@ -38,7 +38,7 @@ func checkSpellings(s *scene) {
 	s.equal("file with a mixed name", must(s.get(shop, mac+typed)), "mixed")
 	s.noError(s.holder().Delete(ctx, s.path, mac+mac))
 
-	// Raw PUT requests, such as those of an older wallet or of a move, can store both spellings. Each then names a separate file.
+	// A raw PUT, as sent by an older wallet or during a move, can store a second spelling. The two are then separate files.
 	s.send(s.holder(), "PUT", s.path+"/"+mac+".txt", "mac")
 	s.send(s.holder(), "PUT", s.path+"/"+typed+".txt", "typed")
 	s.noError(s.put(typed+".txt", "typed again"))

@@ -25,7 +25,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// contractServer is an in-memory upstream. It follows the contract in docs/apps/upstream.md, except for the configured mistake.
+// contractServer is an in-memory upstream. It follows docs/apps/upstream.md, except for one configurable violation, the mistake.
 type contractServer struct {
 	recursive bool // DELETE of a non-empty folder removes its contents instead of returning 409
 
@@ -370,8 +370,8 @@ func TestMoveDeletesUpstreamFilesOneByOne(t *testing.T) {
 	})
 }
 
-// A small folder can move immediately. A large one must wait for the full upstream test. A request starts that test, and the test
-// keeps running after the request has returned.
+// A small folder can move immediately. A large folder must wait for the full upstream test. The request to move the folder starts
+// that test, which keeps running after the request has returned.
 func TestMoveWaitsForSlowUpstreamCheck(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		small := newUpstreamScene(t, &contractServer{recursive: true, delay: 100 * time.Millisecond, files: map[string]string{}})

@@ -199,8 +199,8 @@ func (s *scene) revision(as *vault.Session, name string) vault.Revision {
 	return vault.RevisionIn(answer.Header)
 }
 
-// checkRevisions checks that an overwrite keeps the revision's random series name and increments its number, and that a deletion
-// removes the revision's row.
+// checkRevisions checks revisions, which consist of a random series name and a number. An overwrite must keep the name and
+// increment the number. A deletion must remove the revision's row.
 func checkRevisions(s *scene) {
 	s.noError(s.put("revised.txt", "first"))
 	first := s.revision(s.holder(), "revised.txt")

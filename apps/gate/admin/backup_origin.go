@@ -47,6 +47,6 @@ func (f originFile) write(origin backups.JournalOrigin) error {
 	return nil
 }
 
-// remove deletes the file. A gate that cannot update the file must delete it, because the old content may describe another gate.
-// That happens if the file was copied along with the other gate's journal.
+// remove deletes the file. A gate calls it after failing to update the file, because the old content may describe another gate.
+// That is the case if the file was copied here along with the other gate's journal.
 func (f originFile) remove() { _ = os.Remove(string(f)) }

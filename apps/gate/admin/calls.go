@@ -88,7 +88,7 @@ type AddFolderResponse struct {
 // EraseResponse is the response to PathErase.
 type EraseResponse struct {
 	Passport registry.ID `json:"passport"`
-	Known    bool        `json:"known"` // the store had this customer
+	Known    bool        `json:"known"` // true if the passport was a customer of this gate
 
 	// These fields mirror those of the result of gate.CustomerManager.BeginErase.
 	Searching bool   `json:"searching,omitzero"`

@@ -11,7 +11,6 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// listDamaged handles PathDamagedFiles.
 func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer) error {
 	if checkFirst {
 		if err := g.CheckIntegrityOfAllFiles(ctx); err != nil {
@@ -25,7 +24,6 @@ func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer
 	return json.MarshalWrite(w, all, jsontext.AllowInvalidUTF8(true))
 }
 
-// findOrphans handles PathOrphans.
 func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, error) {
 	if c.Quick {
 		small, err := g.CustomerManager().IsVaultSmall(ctx)

@@ -108,7 +108,7 @@ func (c Request) logged(route string) Request {
 	if c.After != "" {
 		c.After = registry.ID(gate.PassportAlias(c.After))
 	}
-	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // a generated path is safe to log
+	if route == PathRemoveFile || !strings.HasPrefix(c.Path, "s/") || !registry.ValidPath(c.Path) { // log only a random path
 		c.Path = ""
 	}
 	c.Profile.Label = nil

@@ -17,8 +17,8 @@ func (n inodes) freeShare() float64 { return float64(n.free) / float64(n.total) 
 
 func (n inodes) low() bool { return n.known() && n.freeShare() < 0.1 }
 
-// scarcestInodes looks at the file system of each directory, and returns the counts of the one with the smallest share of free
-// inodes. It returns the zero value if no file system reports an inode limit.
+// scarcestInodes finds the directory whose file system has the smallest share of free inodes, and returns that file system's
+// counts. It returns the zero value if no file system reports an inode limit.
 func scarcestInodes(dirs []string) (scarcest inodes) {
 	for _, dir := range dirs {
 		var stat syscall.Statfs_t

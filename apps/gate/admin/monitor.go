@@ -44,8 +44,8 @@ type Monitor struct {
 type health struct {
 	checks readiness.CheckList
 	inodes inodes
-	// The field "reserved" is the URL path of the gate's own routes. It is the issuer's path followed by "dcann/". Until the
-	// issuer is known, the path is "/dcann/".
+	// The field "reserved" is the URL path of the gate's own routes: the path of the gate's base URL, followed by "dcann/". It is
+	// "/dcann/" until the gate knows its base URL.
 	reserved string
 	at       time.Time
 }

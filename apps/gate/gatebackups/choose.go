@@ -15,7 +15,8 @@ import (
 
 // This file chooses the stored revocation journals that a gate's restore replays.
 
-// journals holds the revocation journals that a restore may replay, as local files and as change files. The zero value is empty.
+// journals holds the revocation journals that a restore may replay. A journal can be a local file, or a chain of change files. A
+// "plain copy" is a local file that was copied from a journal with a tool such as rsync. The zero value is empty.
 type journals struct {
 	Live []*os.File // the gates' own journal files, and plain copies that the operator has named
 
@@ -26,7 +27,7 @@ type journals struct {
 	backupTime time.Time // zero if the backup's name has no date
 }
 
-// isLive reports whether a file in js.Live contains p's journal, at least up to the end of change file p.
+// isLive reports whether one of the files in js.Live already has all journal entries up to the end of the change file p.
 func (js *journals) isLive(p changeFile) bool {
 	return slices.ContainsFunc(js.Live, func(f *os.File) bool {
 		id, err := ReadJournalIDFrom(f)
@@ -86,11 +87,11 @@ func (js *journals) replayFlags(c backups.Catalog, t backups.Timeline) string {
 const leftOutWarning = "WARNING: a journal of the timeline %s is left out. If that gate served your customers, add %s"
 
 // addOwnJournals is used instead of addJournals when the backup's name has no timeline. It adds the journals of the timeline
-// given by --timeline. By default, it adds those of the timelines that the gate has served.
+// given by --timeline. Without that flag, it adds the journals of the timelines that the gate has run on ("served").
 //
 // Without --timeline, it fails if another timeline has entries that js lacks. Only the operator knows whether those entries come
-// from a test restore or from a gate whose machine was lost. If the gate has served no timeline and changesNothing is set,
-// addOwnJournals warns instead of failing. A plan and a test restore both set changesNothing.
+// from a test restore or from a gate whose machine was lost. The failure is only a warning if "served" is empty and
+// changesNothing is set. The caller sets changesNothing for a test restore, or when it only prints the plan.
 func addOwnJournals(ch *backups.RestoreSelector, c backups.Catalog, served []string, changesNothing bool, js *journals) error {
 	own := served
 	if ch.Timeline != "" {
@@ -131,8 +132,8 @@ func unknownTimelinesError(others []backups.Timeline, served []string) error {
 }
 
 // addJournals adds the journals of the backup's timeline to js. If another timeline has entries that are newer than the backup,
-// the operator must choose whether to replay them. The entries may come from a test restore, or from a real gate whose
-// revocations must be kept. File names do not show where they come from.
+// the operator must choose whether to replay them. File names do not show whether such entries come from a test restore, or from
+// a real gate whose revocations must be kept.
 func addJournals(ch *backups.RestoreSelector, plan backups.RestorePlan, b backups.Backup, js *journals) error {
 	warnOfPlainCopies(plan.Catalog, ch.Env)
 	c := plan.Catalog.FilterBySeriesPrefix(plan.Timeline.Owner)

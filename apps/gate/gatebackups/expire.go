@@ -10,9 +10,9 @@ import (
 // ExpiredChangeFiles returns the change files that may be deleted. The current timeline and series are those of the newest
 // backup.
 //
-// A file in the current timeline expires if it meets two conditions. No restore needs the file, and the file is older than all of
-// that timeline's backups in the current series. Any other timeline expires as a whole, once it has no backups left and all its
-// change files predate the provider's oldest backup.
+// A file in the current timeline expires if no restore needs it, and it is older than that timeline's oldest backup in the
+// current series. The files of any other timeline expire together. They do so once that timeline has no backups left, and all of
+// them are older than the provider's oldest backup.
 func ExpiredChangeFiles(changeFiles []changeFile, keptBackups []backups.Backup, newestBackup backups.Backup) []changeFile {
 	owner := backups.SeriesOwner(newestBackup.Series)
 	oldestOfSeries := newestBackup.Time
@@ -48,9 +48,9 @@ func ExpiredChangeFiles(changeFiles []changeFile, keptBackups []backups.Backup, 
 	return old
 }
 
-// unneededChangeFiles returns the change files of one journal that are older than cutoff. It omits a file if a later file builds
-// on it, or if a restore would read it. A journal's last copy thus never expires. That is intended, because file names do not
-// show whether the journal's gate is still in use.
+// unneededChangeFiles returns the change files of one journal that are older than cutoff. It omits the files that a restore would
+// read, and those that a kept file builds on. A journal's last copy thus never expires. That is intended, because file names do
+// not show whether the journal's gate is still in use.
 func unneededChangeFiles(changeFiles []changeFile, cutoff time.Time) []changeFile {
 	tree := linkChangeFiles(changeFiles)
 	kept := backups.FilterJournalChangeFiles(tree.changeFiles, func(p changeFile) bool { return !p.Time.Before(cutoff) })

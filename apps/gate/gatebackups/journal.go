@@ -23,7 +23,7 @@ type (
 	position   = backups.JournalPosition
 )
 
-// comparedBytes is how many bytes before an offset are hashed to detect that a journal was rewritten.
+// comparedBytes is how many bytes before an offset go into a position's digest. The digest shows whether a journal was rewritten.
 const comparedBytes = 4096
 
 func positionAt(journal io.ReaderAt, offset int64) (position, error) {
@@ -36,7 +36,7 @@ func positionAt(journal io.ReaderAt, offset int64) (position, error) {
 	return position{Offset: offset, Digest: binary.BigEndian.Uint64(sum[:])}, nil
 }
 
-// isIn reports whether the journal contains position p, which means that its digest at p.Offset matches p's digest.
+// isIn reports whether the journal reaches p.Offset, and whether the bytes before that offset match p.Digest.
 func isIn(p position, journal io.ReaderAt) bool {
 	found, err := positionAt(journal, p.Offset)
 	return err == nil && found == p
@@ -98,8 +98,8 @@ func linkChangeFiles(all []changeFile) changeFileTree {
 	return t
 }
 
-// The function displaces reports whether p is preferred to an older change file that ends at the same position. In a bucket, an
-// encrypted file is preferred, because backup jobs write only encrypted files to buckets.
+// The function displaces chooses between two change files that end at the same position, and reports whether the newer one, p,
+// wins. In a bucket, an encrypted file is preferred, because backup jobs write only encrypted files to buckets.
 func displaces(p, older changeFile) bool {
 	if p.IsInBucket() && p.IsEncrypted() != older.IsEncrypted() {
 		return p.IsEncrypted()

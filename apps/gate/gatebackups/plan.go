@@ -52,7 +52,7 @@ type RestorePlan struct {
 	backups.PlanSummary               // if the operator named the backup file, only Backup is set
 	Journals            []string      `json:"journals"` // the paths of the live journals
 	Copies              []JournalCopy `json:"journalCopies"`
-	// Accept is the value to pass to AcceptJournalCopyFlag so that the restore does not pause the grants.
+	// Accept is the value that the operator can pass to --accept-journal-copy, so that the restore does not pause the grants.
 	Accept time.Time `json:"acceptJournalCopy,omitzero"`
 
 	// Alternative is the path of a second backup that a real restore might choose. A test restore checks it too.
@@ -68,8 +68,8 @@ type RestorePlan struct {
 	opened  []io.Closer
 }
 
-// NewRestorePlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the journal
-// copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
+// NewRestorePlan chooses the files for a gate's restore, and prints the plan. Unless PlanOnly is set, it also verifies the
+// journal copies, so that their times are known before anything is written. The caller must close the plan, even after an error.
 func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, options RestoreOptions) (*RestorePlan, error) {
 	p := &RestorePlan{choice: selector, gate: options}
 	for _, location := range options.Replay {
@@ -96,7 +96,7 @@ func NewRestorePlan(ctx context.Context, selector *backups.RestoreSelector, opti
 	if len(needed) == 0 && len(p.Journals) == 0 {
 		needed = p.Copies
 	}
-	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // drop a plain copy if the journal's change files are more recent
+	p.plain = slices.DeleteFunc(p.plain, func(plain JournalCopy) bool { // superseded by its journal's change files
 		return slices.ContainsFunc(p.Copies, func(c JournalCopy) bool { return c.ID == plain.ID })
 	})
 	p.Accept = OldestCopyTime(append(needed, p.plain...))
@@ -165,7 +165,7 @@ func (p *RestorePlan) chooseBackup(ctx context.Context) error {
 
 func (p *RestorePlan) changesNothing() bool { return p.gate.IsTestRestore || p.choice.PlanOnly }
 
-// checkIsOwn returns an error if there are several timelines, and the latest one might not belong to this gate. A test restore
+// checkIsOwn returns an error if there are several timelines, and this gate may never have run on the latest one. A test restore
 // could have created that timeline while the gate was down.
 func (p *RestorePlan) checkIsOwn(plan backups.RestorePlan) error {
 	served := func(t backups.Timeline) bool { return slices.Contains(p.gate.ServedTimelines, t.ID) }
@@ -201,7 +201,7 @@ func (p *RestorePlan) withFurtherChangeFiles(ctx context.Context, c backups.Cata
 	return withChangeFiles(c, more)
 }
 
-// withChangeFiles returns c plus the change files that only the second catalog has. It also adds the second catalog's backups,
+// withChangeFiles returns c plus the change files from the catalog "more" that c lacks. It also adds that catalog's backups,
 // because their times show when the timelines of the added files were in use.
 func withChangeFiles(c, more backups.Catalog) backups.Catalog {
 	known := map[string]bool{}

@@ -59,8 +59,9 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 	return strings.Join(all, " ")
 }
 
-// Like any journal copy, a plain copy makes the restore pause the grants. A plain copy can also be outdated, because "rsync
-// --ignore-existing" copies new change files but never updates the journal. Here the change files hold the entries 1 and 2.
+// A plain copy is a journal file that was copied with a tool such as rsync. Like any copy, it makes the restore pause the grants.
+// It can also be outdated, because "rsync --ignore-existing" copies new change files but never updates the journal. Here the
+// change files hold the entries 1 and 2.
 func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	const leftOut = "is left out"
 	for name, test := range map[string]struct {
@@ -125,8 +126,8 @@ func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
 	}
 }
 
-// When backups are made in quick succession, each takes the next unused second as the time in its name. Retention deletes old
-// backups, so earlier names become free again. A restore must still choose the backup that was made last.
+// A backup's name contains its time. If that second is already taken, the backup uses the next unused second. Retention deletes
+// old backups, which frees earlier seconds again. A restore must still choose the backup that was made last.
 func TestRestoreChoosesLatestBackupWithinSameSecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newJournalFixture(t)

@@ -121,8 +121,8 @@ func (js *journals) Verify(ctx context.Context, in *backups.Input) error {
 		}
 	}
 
-	// An unreadable change file was bypassed only because other files could replace it. Fail if those replacements have turned
-	// out to be damaged. The unreadable file may be intact, and must not be dropped.
+	// The loop above skipped some unreadable change files, because other files had the same bytes. Fail if those other files have
+	// turned out to be damaged. The unreadable file may be intact, so its entries must not be dropped.
 	for _, p := range bypassed {
 		if len(js.detour(p.changeFile)) == 0 {
 			return p.err
@@ -143,8 +143,7 @@ func withoutContent(p changeFile) changeFile {
 	return p
 }
 
-// detour returns the files that a restore would read if p were missing. It returns nil if the restore would then lose any
-// bytes.
+// detour returns the change files that a restore would read if p were missing, or nil if the restore would then lose entries.
 func (js *journals) detour(p changeFile) (files []backups.File) {
 	isSibling := func(other changeFile) bool { return other.Journal == p.Journal && other.Path() != p.Path() }
 	others := backups.FilterJournalChangeFiles(js.changeFiles, isSibling)

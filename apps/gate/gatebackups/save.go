@@ -27,13 +27,12 @@ type JournalSource struct {
 	Origin  backups.JournalOrigin
 	Country registry.Country // the provider's country
 
-	// Compare lets the running gate check itself against the stored files, as in backups.BackupSource. It is nil if the gate is
-	// stopped.
+	// Compare asks the running gate to compare its journal with the stored change files, to detect a rollback (see
+	// backups.BackupSource). It is nil if the gate is stopped.
 	Compare func(path string) error
 
-	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. Without this
-	// rule, a forgotten backup timer would keep extending the stopped gate's timeline, which would then overlap with the next
-	// one.
+	// Stopped means that the gate is not responding. A change file is then stored only if the journal has grown. Otherwise a
+	// forgotten backup timer would keep adding files to the stopped gate's timeline, making it overlap with the next timeline.
 	Stopped bool
 
 	// Incomplete means that File may lack entries that the gate has acknowledged. A change file is then stored only if the
@@ -54,8 +53,8 @@ type saver struct {
 	to backups.Destination
 }
 
-// BackUpJournalChanges stores the part of a revocation journal that is not yet at the backup destination. It returns the path of the new
-// change file, or "" if it wrote none.
+// BackUpJournalChanges stores the part of a revocation journal that is not yet at the backup destination. It returns the path of
+// the new change file, or "" if it wrote none.
 func BackUpJournalChanges(ctx context.Context, output *backups.Output, journal JournalSource) (string, error) {
 	retry := backups.ShortRetry
 	if journal.Whole { // a complete copy is part of a full backup
@@ -72,7 +71,7 @@ func BackUpJournalChanges(ctx context.Context, output *backups.Output, journal J
 	if err != nil {
 		return "", err
 	}
-	// Ignore a failure of this check. A gate that is blocked or unavailable may still have new revocations to back up.
+	// Ignore a failure of this check. Even a gate that was rolled back or is unavailable may have new revocations to back up.
 	_ = to.CheckServerForRollback(backups.FilesOf(stored))
 
 	onlyGrowth := journal.Stopped || journal.Incomplete
@@ -147,8 +146,8 @@ func (s saver) nextChangeFile(from JournalSource, stored []changeFile) (changeFi
 	return next, nil
 }
 
-// warnOfRollback warns if the live journal does not match its last change file. If the rollback started a new timeline, the last
-// change file is looked up in the previous timeline.
+// warnOfRollback warns if the live journal lacks entries that its last change file has. If the current timeline has no change
+// files yet, it compares the journal with the last change file of the previous timeline.
 func (s saver) warnOfRollback(ctx context.Context, from JournalSource, stored []changeFile) (err error) {
 	if len(stored) == 0 {
 		stored, err = s.recentChangeFiles(ctx, backups.JournalOrigin{Journal: from.Origin.Journal})

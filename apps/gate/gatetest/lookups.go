@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// underWay counts the in-flight registry lookups of a world's gates, including background lookups. The clock must not jump during
-// a lookup. After a jump, the gate would reject the response as stale and cache the failure, and the test would get that cached
-// failure.
+// underWay counts the in-flight registry lookups of a world's gates, including background lookups. World.AdvanceClock waits for
+// them to finish. If the clock jumped during a lookup, the gate would reject the response as stale. It would then cache that
+// failure, and return it to the test.
 type underWay struct {
 	mu    sync.Mutex
 	count int
@@ -35,8 +35,8 @@ func (u *underWay) between(f func()) error {
 	}))
 }
 
-// countedTrust counts each lookup as in flight until its context ends. A context without a deadline is not counted, because it
-// lives as long as the resolver.
+// countedTrust is a resolver.Trust that counts each lookup as in flight until the lookup's context ends. It ignores a context
+// without a deadline, because such a context lives as long as the resolver.
 type countedTrust struct {
 	resolver.Trust
 	underWay *underWay

@@ -25,8 +25,8 @@ func RunSerialInSynctest(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, test)
 }
 
-// makeCoders triggers one lookup outside any synctest bubble. The first lookup creates the cache coders that all resolvers share,
-// and their channels must not belong to a bubble.
+// makeCoders runs one lookup outside any synctest bubble. The first lookup in a process creates the encoder and decoder that all
+// resolvers share for their caches. Their channels must not belong to a bubble.
 var makeCoders sync.Once
 
 // NewWithHTTPS is like NewForSynctest, but its gates have https URLs. Tests of company code need such URLs. With an

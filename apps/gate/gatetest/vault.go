@@ -98,8 +98,8 @@ func (v *Vault) StartAnotherGate() *gate.Gate {
 // SetHandler makes h handle all further requests to the vault's address. It is safe for concurrent use.
 func (v *Vault) SetHandler(h http.Handler) { v.handler.Store(&h) }
 
-// WaitForHandlersToReturn waits until all request handlers have returned. A handler may still be running after its client has received the whole
-// response.
+// WaitForHandlersToReturn waits until all request handlers have returned. A handler may still be running after its client has
+// received the whole response.
 func (v *Vault) WaitForHandlersToReturn() {
 	for v.serving.Load() > 0 {
 		runtime.Gosched()

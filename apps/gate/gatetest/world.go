@@ -66,8 +66,8 @@ func New(t testing.TB) *World {
 	return newWorld(t, false)
 }
 
-// NewForSynctest is like New, for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. A gate's
-// timeouts and background work then depend neither on the machine's speed nor on the date.
+// NewForSynctest is like New, for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. A
+// gate's timeouts and background work then depend neither on the machine's speed nor on the date.
 func NewForSynctest(t testing.TB) *World {
 	w := newWorld(t, true)
 	w.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -186,8 +186,8 @@ func (w *World) NewResolver() *resolver.Resolver {
 	return r
 }
 
-// EventStreamPlaceholderID is a placeholder record ID. Pass it to SetLookupFault to install a handler for the event stream, which the fake
-// registry otherwise lacks.
+// EventStreamPlaceholderID is a placeholder record ID. Pass it to SetLookupFault to install a handler for the event stream, which
+// the fake registry otherwise lacks.
 const EventStreamPlaceholderID registry.ID = "events"
 
 // SetLookupFault makes the given handler serve the registry's lookups of one record. A nil handler restores normal responses.
@@ -197,8 +197,8 @@ func (w *World) SetLookupFault(recordID registry.ID, fault http.HandlerFunc) {
 	w.faults[recordID] = fault
 }
 
-// LaggingNodeFault returns a fault for SetLookupFault that imitates a node that has fallen behind: it keeps serving the state from the
-// time of this call. If servesFreshReads is set, linearizable reads get the newest state.
+// LaggingNodeFault returns a fault for SetLookupFault that imitates a node that has fallen behind: it keeps serving the state
+// from the time of this call. If servesFreshReads is set, linearizable reads get the newest state.
 func (w *World) LaggingNodeFault(servesFreshReads bool) http.HandlerFunc {
 	newest := func() http.Handler {
 		w.mu.Lock()
@@ -341,7 +341,6 @@ func (w *World) NewPassport() Passport {
 	return p
 }
 
-// The method check fails the test immediately if err is not nil.
 func (w *World) check(err error) {
 	w.T.Helper()
 	if err != nil {

@@ -42,8 +42,7 @@ func SetCustomerBlocked(ctx context.Context, s rows.Store, now func() time.Time,
 
 		a = t.Account(passport) // reload: journal.QueueEntryWithNextCounter has changed the account
 		a.Blocked = blocked
-		// Store the entry's sequence number, so that a journal replay skips the entries that blocked or unblocked the customer
-		// earlier.
+		// Store the entry's counter, so that a journal replay skips the customer's earlier block and unblock entries.
 		a.BlockAct = counter
 		t.PutAccount(passport, a)
 		return nil

@@ -51,7 +51,7 @@ const (
 	// a scan of the store.
 	departureWorkers = 64
 
-	// skipUnreachable is how long a walk skips a country's customers after that country's registry has failed to respond.
+	// skipUnreachable is how long the checker skips a country's customers after that country's registry has failed to respond.
 	skipUnreachable = time.Minute
 )
 
@@ -164,7 +164,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRe
 		away = holder.Closed || !slices.ContainsFunc(t.FoldersOf(holder.ID), inUse)
 		a := t.Account(holder.ID)
 
-		// Ignore a record that is older than the version (Seq) that a gate has already seen.
+		// Ignore the registry record if one of the provider's gates has already seen a newer version of it.
 		changed = a.Live.Places > 0 && !holder.IsOlderThanStoredVersion(a) && away != ReadCustomer(t, holder.ID).HasLeftVault()
 		return away, changed
 	}

@@ -67,9 +67,8 @@ func readInvitation(t *rows.Txn, hash string) (row InvitationRow, found bool) {
 	return row, found
 }
 
-// expireIfInDoubt expires an invitation that carries folders, if an incomplete restore happened after the invitation was issued.
-// Such a restore lacked one of the gate's revocation journals. The missing journal may have recorded that the invitation was
-// redeemed or cancelled.
+// expireIfInDoubt expires an invitation that carries folders, if the store was later restored without one of its revocation
+// journals. The missing journal may have recorded that the invitation was redeemed or cancelled.
 func (row *InvitationRow) expireIfInDoubt(t *rows.Txn) {
 	if len(row.Folders) == 0 {
 		return
@@ -88,8 +87,8 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// InvitationJournalAlias returns the hash that identifies an invitation in the revocation journal. A restore replays
-// cancellations and redemptions from that journal. The first 12 characters of the hash are the invitation's ID.
+// InvitationJournalAlias returns the hash that identifies an invitation in the revocation journal, from which a restore replays
+// cancellations and redemptions. The first 12 characters of the result are the invitation's ID.
 func InvitationJournalAlias(codeHash string) string {
 	return rows.HashedAlias(rows.PrefixInvitation, codeHash)
 }

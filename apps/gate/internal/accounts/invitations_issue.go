@@ -76,7 +76,8 @@ func (is *Invitations) Issue(t *rows.Txn, code string, r InvitationRequest, vali
 	if len(r.Folders) == 0 {
 		t.Put(rows.PrefixInvitation+hash, row.Until)
 	} else {
-		// Redeem rejects an invitation that predates a restore or rollback with a missing journal, so date this one later.
+		// Redeem rejects an invitation that was created at or before a restore or rollback that missed a journal. Make sure that
+		// the new invitation's creation time is after any such event.
 		row.Created = max(row.Created, rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()+1)
 		t.Put(rows.PrefixInvitation+hash, hasFolders)
 	}
@@ -128,7 +129,7 @@ func (is *Invitations) ReuseInvitationFromEarlierRun(t *rows.Txn, r InvitationRe
 	return earlier, true, nil
 }
 
-// ExistsForAccountLabel reports whether ReuseInvitationFromEarlierRun would find an invitation for this label. It writes nothing.
+// ExistsForAccountLabel reports whether a bulk run has issued an open or redeemed invitation to this account. It writes nothing.
 func (is *Invitations) ExistsForAccountLabel(t *rows.Txn, label string) bool {
 	_, _, found := is.latestOf(t, label)
 	return found

@@ -34,7 +34,7 @@ const BillingMonthLayout = "2006-01"
 type UsageMeter struct {
 	store       rows.Store
 	now         func() time.Time
-	earliestNow func() time.Time // lookups.Provider.NowLowerBound
+	earliestNow func() time.Time // the earlier of the gate's clock and the last registry proof (lookups.Provider.NowLowerBound)
 
 	saving sync.Mutex // held by Save
 
@@ -113,8 +113,8 @@ func addUsage(t *rows.Txn, holder registry.ID, month string, more traffic) {
 	t.Put(key, MonthlyUsageRow{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// MonthlyStorageScan returns the store walk that records each customer's stored bytes once a month. Without this scan, a customer
-// with no traffic would have no usage row for the month.
+// MonthlyStorageScan returns the background scan that records each customer's stored bytes once a month. Without this scan, a
+// customer with no traffic would have no usage row for the month.
 func (m *UsageMeter) MonthlyStorageScan() storewalk.Pass {
 	due := func(ctx context.Context, _ storewalk.PassState) (string, error) { return m.MonthDueForStorageScan(ctx) }
 	return storewalk.Pass{Name: "month", Poll: time.Minute, Due: due, Stages: m.MonthlyStorageScanStages}

@@ -35,7 +35,7 @@ type Profile struct {
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
 
-// Validate validates the profile's label, plan and quotas.
+// Validate returns an error if the profile's label, plan or quotas are invalid.
 func (p Profile) Validate() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
@@ -93,9 +93,9 @@ func QuotaOf(t *rows.Txn, defaultLimits Limits, holder registry.ID, now time.Tim
 	return Quota{defaultLimits, holder, now}
 }
 
-// CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit.
-// Live data plus trash must stay within twice the limit. If only the second rule is broken, the error says when enough trash will
-// have been purged. That time is in both the error's text and its RetryAfter.
+// CheckRoomFor returns an error if the given growth would take an account over its quota. Live data must stay within the limit,
+// and live data plus trash within twice the limit. If only the trash is in the way, the error's text and its RetryAfter say when
+// enough trash will have been purged.
 func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) error {
 	var over rows.Usage // the amount by which live data plus trash would exceed twice the limit
 	limits := []struct {
@@ -134,7 +134,7 @@ func (q Quota) CheckRoomFor(t *rows.Txn, a rows.Account, growth rows.Usage) erro
 // freedAt predicts when the periodic maintenance will have purged enough of a holder's trash to free the given amount. Items are
 // purged oldest first, so freedAt adds up the oldest items until they reach that amount.
 func freedAt(t *rows.Txn, holder registry.ID, over rows.Usage, now time.Time) time.Time {
-	// An item is purged TrashRetention after its deletion. After the store has lost writes, that wait restarts for all items.
+	// An item is purged TrashRetention after its deletion. A restore or rollback that misses a journal restarts the wait.
 	waitStart := rollback.ReadLossHistory(t).TrashPurgeSuspendedSince()
 	prefix := rows.PrefixTrash + string(holder) + "/"
 	after := ""

@@ -57,8 +57,8 @@ func Write(ctx context.Context, w io.Writer, damageTracker *damage.Tracker, h He
 		return err
 	}
 
-	// Copy the blobs after the snapshot has ended, to keep the snapshot short. The list of blob names may not fit in memory, so
-	// collect it in a temporary file.
+	// Copy the blobs only after the snapshot is closed, so that it is not held open for long. The list of blob names may not fit
+	// in memory, so collect it in a temporary file.
 	names, err := createTemp(tempDirs)
 	if err != nil {
 		return err

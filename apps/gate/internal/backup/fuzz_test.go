@@ -22,7 +22,6 @@ func FuzzRestore(f *testing.F) {
 		return db
 	}
 
-	// Back up a minimal store with one row.
 	s := rows.NewStore(open())
 	to := open()
 	var backup bytes.Buffer

@@ -164,7 +164,6 @@ type restore struct {
 	changes []func(*rows.Txn) // the pending batch of writes
 }
 
-// The method change adds c to the batch, and writes the batch if it is full.
 func (r *restore) change(ctx context.Context, c func(*rows.Txn)) error {
 	r.changes = append(r.changes, c)
 	if len(r.changes) < 10*rows.PageSize {
@@ -173,7 +172,6 @@ func (r *restore) change(ctx context.Context, c func(*rows.Txn)) error {
 	return r.flush(ctx)
 }
 
-// The method flush writes the batch in one transaction.
 func (r *restore) flush(ctx context.Context) error {
 	defer func() { r.changes = nil }()
 	return r.store.Update(ctx, rows.KeyGate, func(t *rows.Txn) error {
@@ -294,9 +292,9 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	return r.change(ctx, func(t *rows.Txn) { t.Put(key, rows.RawValue(value)) })
 }
 
-// isUploadJob reports whether a row is the cleanup job of an upload that was in progress during the backup. A restore drops such
-// jobs, because the upload probably succeeded, and the uploaded blob may be the customer's only copy. A cleanup job is recognised
-// by its due time: it is the only kind of blob deletion that is due more than an hour ahead.
+// isUploadJob reports whether a row is the job that would delete the blob of an upload that was running during the backup. A
+// restore drops such jobs, because the upload probably succeeded, and the blob may be the customer's only copy. The job is
+// recognised by its due time: no other kind of blob deletion is due more than an hour after the backup.
 func (r *restore) isUploadJob(key string) bool {
 	rest, isJob := strings.CutPrefix(key, rows.PrefixJob)
 	if !isJob || r.migrating {

@@ -79,8 +79,8 @@ func (r *restore) replay(ctx context.Context, journals []journalInput) error {
 	})
 }
 
-// recordReplay stores how far each journal was replayed. It also records that all other writes since the backup are lost, and
-// that the store is a restored copy.
+// recordReplay stores how far each journal was replayed, and flags the store as a copy. Except in a migration, it also records
+// the time since the backup as a period of lost writes.
 func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	past := rollback.ReadLossHistory(t)
 	if !r.migrating {

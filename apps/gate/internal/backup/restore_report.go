@@ -56,8 +56,8 @@ func (r *restore) noteJournalSize(key string, value []byte) {
 		return
 	}
 
-	// A journal has no offset row if its gate has not run since an earlier restore. In that case, use the replayed position.
-	// Offset rows sort first, so they have all been read by now.
+	// This is a rows.PrefixReplayed row. Use it only if the journal has no offset row, which happens if its gate has not run
+	// since an earlier restore. Offset rows sort first, so they have all been read by now.
 	id := strings.TrimPrefix(key, rows.PrefixReplayed)
 	var replayed journal.ReplayPosition
 	if r.journalSizes[id] == 0 && rows.DecodeRow(key, value, &replayed) == nil {

@@ -121,8 +121,8 @@ type Tracker struct {
 	Blobs storage.Blobs
 	Now   func() time.Time
 	Log   *slog.Logger
-	// The field "count" is the number of damaged files. RecountDamagedFiles updates it to include the files that other gates have
-	// found.
+	// The field "count" is the number of damaged files. It includes files found by other gates only after RecountDamagedFiles
+	// runs.
 	count atomic.Int64
 }
 
@@ -138,8 +138,8 @@ func (d *Tracker) OpenBlob(ctx context.Context, f rows.File) (io.ReadSeekCloser,
 	return content, asDamage(err)
 }
 
-// VerifyBeforeServing runs the checks that are cheap enough for every read: a small file's digest, or a large file's size. It returns
-// the content. If the blob is damaged, the error is a Kind.
+// VerifyBeforeServing runs the checks that are cheap enough for every read: a small file's digest, or a large file's size. It
+// returns the content. If the blob is damaged, the error is a Kind.
 func VerifyBeforeServing(f rows.File, content io.ReadSeeker) (io.ReadSeeker, error) {
 	if f.Size < 0 || f.Size > MaxSizeVerifiedBeforeSend {
 		size, err := content.Seek(0, io.SeekEnd)

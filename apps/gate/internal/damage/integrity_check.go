@@ -211,7 +211,7 @@ func (s *IntegrityCheck) addDigest(ctx context.Context, v FileVersion, sum []byt
 	})
 }
 
-// The method pause sleeps for d at the slowest pace, and proportionally less at a faster pace. It returns ctx's error.
+// The method pause sleeps for d multiplied by checkPace.pauses, and then returns ctx's error.
 func (s *IntegrityCheck) pause(ctx context.Context, d time.Duration) error {
 	if s.pace.pauses > 0 {
 		timeutil.Sleep(ctx, time.Duration(float64(d)*s.pace.pauses))

@@ -60,8 +60,8 @@ func NewBackgroundIntegrityCheck(d *Tracker, period time.Duration, journalID str
 	return s
 }
 
-// ResumeOrStartIfDue continues the current pass from its saved position, or starts a new pass if one is due. It returns when the pass ends or
-// a check fails.
+// ResumeOrStartIfDue continues the current pass from its saved position, or starts a new pass if one is due. It returns when the
+// pass ends or a check fails.
 func (s *BackgroundIntegrityCheck) ResumeOrStartIfDue(ctx context.Context) error {
 	for {
 		if err := s.recheckDamaged(ctx); err != nil {
@@ -96,8 +96,8 @@ func (s *BackgroundIntegrityCheck) recheckDamaged(ctx context.Context) error {
 	return s.ForEachDamagedFile(ctx, func(v FileVersion, _ DamagedFile) error { return s.checkFile(ctx, v, buffer) })
 }
 
-// mayRun reports whether this gate may run the check: either a new pass is due, or a pass is in progress and no other gate holds
-// its lease. A new pass is also due if the last pass's start time is in the future.
+// mayRun reports whether this gate may run the check. It may if a new pass is due, or if no other gate holds the lease on a pass
+// in progress. A new pass is also due if the last pass's start time is in the future.
 func (s *BackgroundIntegrityCheck) mayRun(row rows.IntegrityCheckProgress) bool {
 	if row.After != "" {
 		return !row.Lease.IsHeldByAnotherGate(s.journal, s.Now())
@@ -123,7 +123,6 @@ func (s *BackgroundIntegrityCheck) measure(ctx context.Context) (size rows.Usage
 	return size, err
 }
 
-// The method advance checks one page, and saves the position.
 func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.IntegrityCheckProgress) error {
 	s.pace = paceFor(row.Size, s.period)
 	next, failure := s.page(ctx, row.After)
@@ -143,7 +142,8 @@ func (s *BackgroundIntegrityCheck) advance(ctx context.Context, row rows.Integri
 			return nil
 		}
 
-		// Never save the key of a row that was deleted meanwhile: it may identify an erased customer.
+		// The position is a row's key. Do not save the key of a row that was deleted meanwhile: it may identify an erased
+		// customer.
 		if next == "" || t.Get(next, new(rows.RawValue)) {
 			t.Put(rows.KeyIntegrityCheck, row)
 		}

@@ -72,7 +72,7 @@ func (er *Eraser) MarkErasureStarted(ctx context.Context, passport registry.ID) 
 			journal.QueueEntryWithNextCounter(t, passport, now, journal.Entry{Kind: journal.EntryUnblock, Subject: rows.HashedAlias(string(passport))})
 		}
 
-		// The alias changes if the customer joins again, so replaying this entry does not erase their new data.
+		// A customer who joins again gets a new pseudonym in the journal, so replaying this entry does not erase their new data.
 		alias := accounts.ReadCustomer(t, passport).JournalAlias(passport)
 		counter := journal.QueueEntryWithNextCounter(t, passport, now, journal.Entry{Kind: journal.EntryErase, Subject: alias})
 
@@ -153,9 +153,9 @@ func (er *Eraser) EraseNonCustomer(ctx context.Context, passport registry.ID, sc
 	})
 }
 
-// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. That can happen only with blobs.
-// Jobs delete the blobs, and a gate suspends those jobs while it may be running on a copy of its database. Upstream files need no
-// job, because the provider's request deletes them directly.
+// CheckDeletionAllowed returns an error if an erased customer's files cannot be deleted now. Blobs are deleted by jobs, which a
+// gate suspends while it may be running on a copy of its database. With an upstream the result is always nil, because the
+// provider's request deletes the files directly.
 func (er *Eraser) CheckDeletionAllowed(ctx context.Context) error {
 	return er.Deleter.ForOperatorRequest().CheckDeletionAllowed(ctx)
 }

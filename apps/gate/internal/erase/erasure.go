@@ -36,9 +36,9 @@ type erasure struct {
 	replayed bool
 }
 
-// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. If one of the
-// customer's grants is still live after the journal replay, the original erasure was still waiting to verify the passport. In
-// that case, ReplayErasure removes only the files, and schedules a job to finish the erasure.
+// ReplayErasure removes the rows of a customer whose erasure is recorded in a revocation journal or a backup. A grant that is
+// still live after the journal replay shows that the original erasure was still waiting to verify the passport. If the customer
+// has such a grant, ReplayErasure removes only the files, and schedules a job to finish the erasure.
 func ReplayErasure(ctx context.Context, s rows.Store, now func() time.Time, passport registry.ID) error {
 	e := erasure{store: s, trash: &trash.Bin{Store: s, Now: now}, now: now, holder: passport, replayed: true}
 	undecided, err := grants.HasLiveGrant(ctx, s, passport, now())
@@ -96,8 +96,8 @@ func (e erasure) run(ctx context.Context) error {
 	}
 }
 
-// dropFiles removes the customer's files, including those in the trash. It keeps the folders, because the gate still needs their
-// strands to decide whether to revoke or stop the grants.
+// dropFiles removes the customer's files, including those in the trash. It keeps the folders, because the gate needs their
+// strands to tell whether the customer has moved to another vault, and thus whether to revoke the grants.
 func (e erasure) dropFiles(ctx context.Context) error {
 	for done := false; !done; {
 		if err := e.update(ctx, func(t *rows.Txn) { done = e.dropFilesBatch(t) }); err != nil {
@@ -217,8 +217,8 @@ func (e erasure) dropAccount(t *rows.Txn) {
 			t.ForgetLeftoverFolder(e.holder, remains.Key)
 		}
 	}
-	// The original erasure may have failed to delete an upstream folder, so mark all the customer's claims as reserved. If a
-	// folder was deleted, the journal has an entry that releases its claim.
+	// The original erasure may have failed to delete an upstream folder, so reserve every folder that the customer has claimed.
+	// If a folder was in fact deleted, the journal has an entry that releases it.
 	if e.replayed {
 		for _, c := range t.FolderClaimsOf(e.holder) {
 			c.Reserved = true

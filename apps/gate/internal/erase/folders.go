@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file deletes an erased customer's folders at an upstream.
+// This file deletes an erased customer's folders at an upstream. A claim (rows.FolderClaim) records that a folder may hold a
+// customer's files. A reserved claim keeps the folder from being assigned to anyone else.
 
 // deleteReservedFolders deletes the folders that are reserved for a passport by a claim. It reports whether there were any.
 func (er *Eraser) deleteReservedFolders(ctx context.Context, deleter *files.Deleter, passport registry.ID) (found bool, _ error) {

@@ -20,7 +20,7 @@ func (c *LeftoverDataCleaner) origins(ctx context.Context, batch erasureBatch) (
 	set := files.NewStorageOwnerSet(c.Provider)
 	for _, w := range batch {
 		// If the store has lost writes, it may have no record that the customer joined again. The customer's newer files then
-		// look like orphans, but must be kept. In that case, match only the names from before the erasure (w.Period).
+		// look like orphans, but must be kept. In that case, match only the files created before the erasure (see w.Period).
 		lostWrites := w.Replayed || storeRow.Restored != w.Restored
 		switch {
 		case w.Customer == "", w.Replayed && c.Deleter.UsesUpstream(): // a replay never contacts an upstream
@@ -76,8 +76,8 @@ func (c *LeftoverDataCleaner) deleteOrphans(ctx context.Context, _ erasureBatch,
 		return err
 	}
 
-	// This gate's lease may have expired during the scan. Finish anyway, or two gates could take turns restarting the scan
-	// forever.
+	// This gate's lease on the cleanup pass may have expired while FindAmong scanned the store. Delete the orphans anyway, or two
+	// gates could take turns restarting the scan forever.
 	for _, orphan := range orphans {
 		if err := c.Deleter.DeleteOrphan(ctx, orphan.Name); err != nil {
 			return err

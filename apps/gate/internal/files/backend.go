@@ -26,9 +26,8 @@ type Backend interface {
 	Read(w http.ResponseWriter, r *http.Request, target rows.FileLocation) error
 	// list returns a page of a folder's listing, in the gate's format.
 	list(ctx context.Context, target rows.FileLocation, q listQuery) (vault.Listing, error)
-	// hasExactName reports whether a read of the target is certain to return the file or folder with exactly that name. At a
-	// case-insensitive upstream, for example, a read could return one with another name. If the target does not exist, either
-	// result is allowed.
+	// hasExactName reports whether reading the target would return a file or folder with exactly the requested name. For example,
+	// a case-insensitive upstream might return "A.txt" for "a.txt". If the target does not exist, either result is allowed.
 	hasExactName(ctx context.Context, target rows.FileLocation) (bool, error)
 	// Write serves a holder's PUT or DELETE of a file. The body is nil for a DELETE.
 	Write(w http.ResponseWriter, r *http.Request, target rows.FileLocation, body *uploads.Upload) error
@@ -36,8 +35,8 @@ type Backend interface {
 	add(ctx context.Context, target rows.FileLocation, body *uploads.Upload, done *completion) error
 	// The method remove deletes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, target rows.FileLocation) error
-	// ClearFolder disposes of a deleted folder's files. It is not used for moves. It returns ErrFilesMayRemainUpstream if it cannot
-	// confirm that the files are gone.
+	// ClearFolder disposes of a deleted folder's files. It is not called when the deletion ends a move to another vault. It
+	// returns ErrFilesMayRemainUpstream if it cannot confirm that the files are gone.
 	ClearFolder(ctx context.Context, p rows.Folder) error
 	// The "has" method reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, target rows.FileLocation) (bool, error)

@@ -292,7 +292,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 	f.Modified = s.Now().Unix()
 	f.SHA256 = body.SHA256()
 	err = s.Store.Update(ctx, at.Holder, func(t *rows.Txn) error {
-		// The cleanup job deletes an unfinished upload's blob after a day. The 12-hour limit leaves a margin.
+		// The cleanup job deletes an unfinished upload's blob after a day, so reject an upload well before that can happen.
 		if s.Now().Sub(began) > 12*time.Hour {
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
@@ -317,7 +317,7 @@ func (s *BlobBackend) put(ctx context.Context, at rows.FileLocation, body *uploa
 }
 
 // explainFull improves the error for an upload of unknown size that has exceeded the quota. If the trash takes up the space, the
-// new error says when the space will be free. That estimate assumes that the upload is as large as the quota allows.
+// new error says when a purge will free it. That estimate assumes that the upload needs all the space that live files leave.
 func (s *BlobBackend) explainFull(ctx context.Context, at rows.FileLocation, body *uploads.Upload) {
 	err := s.Store.View(ctx, func(t *rows.Txn) error {
 		a, q := s.quotaFor(t, at)

@@ -248,9 +248,8 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 	return f, created, wrapUpstreamError(err)
 }
 
-// deadlineLifter wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are buffered
-// on disk, and go to the upstream only when they are complete. Sending such an upload to the upstream can take longer than the
-// deadline allows.
+// deadlineLifter wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are first
+// buffered on disk, and forwarding the buffered upload to the upstream can take longer than the deadline allows.
 type deadlineLifter struct{ *uploads.Upload }
 
 func (a deadlineLifter) Read(b []byte) (int, error) {
@@ -303,7 +302,7 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
-	// The deletion may have freed the space that the upstream test needs, so try the test again.
+	// The upstream was too full to be tested. The deletion may have freed enough space, so run the test again.
 	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil {
 		doubt = nil
 		err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())

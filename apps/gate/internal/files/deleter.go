@@ -92,8 +92,8 @@ func (d *Deleter) DeleteFolder(ctx context.Context, folder rows.Folder) error {
 	return err
 }
 
-// IsFolderEmpty reports whether a folder has no files. At an upstream, listing the folder also deletes old scratch files, so the
-// call works only if the gate may delete.
+// IsFolderEmpty reports whether a folder has no files. At an upstream, listing a folder also deletes the gate's old temporary
+// files in it, so IsFolderEmpty fails unless the gate may delete.
 func (d *Deleter) IsFolderEmpty(ctx context.Context, folder rows.Folder) (empty bool, _ error) {
 	if !d.UsesUpstream() {
 		return d.backend.isEmpty(ctx, folder)

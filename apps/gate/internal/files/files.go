@@ -15,11 +15,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A holder has one folder for each strand. A route is the folder's path, a slash and a file's name. A target (rows.FileLocation)
-// has separate fields for the holder, the folder's path and the file's name.
+// A holder has one folder for each strand. A route is a file's full path: the folder's path, a slash and the file's name. A
+// target (rows.FileLocation) names the same file with separate fields for the holder, the folder's path and the file's name.
 
-// Service implements the file operations that are the same for both backends: locating a file, appending a file under a grant, and
-// removing a file for the provider.
+// Service implements the file operations that are the same for both backends: locating a file, appending a file under a grant,
+// and removing a file for the provider.
 type Service struct {
 	Store   rows.Store
 	Backend Backend
@@ -45,8 +45,8 @@ func (fs *Service) LocateFile(ctx context.Context, holder registry.ID, filePath 
 	return location, err
 }
 
-// AppendFile stores a company's upload as a new file, and generates a file name if none is given. The grant is checked again in the
-// same transaction that writes the receipt, under the holder's lock.
+// AppendFile stores a company's upload as a new file, and generates a file name if none is given. The grant is checked again in
+// the same transaction that writes the receipt, under the holder's lock.
 func (fs *Service) AppendFile(ctx context.Context, access *grants.Access, fileName string,
 	body *uploads.Upload) (at rows.FileLocation, receipt string, _ error) {
 	limits := fs.Limits

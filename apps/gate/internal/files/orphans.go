@@ -24,8 +24,8 @@ import (
 type Orphan struct {
 	Name string `json:"name"` // the blob's name, or the folder's path
 
-	// Traceable is true if the orphan can be attributed to a customer, either by the StorageOwner in its name or by a folder claim
-	// in the revocation journal. Erasing that customer then removes the orphan.
+	// Traceable is true if the orphan can be attributed to a customer, either by the StorageOwner in its name or by a folder
+	// claim in the revocation journal. Erasing that customer then removes the orphan.
 	Traceable bool `json:"traceable"`
 }
 
@@ -84,7 +84,8 @@ func (o *OrphanFinder) eachReference(ctx context.Context, fn func(name string)) 
 		return true
 	}
 
-	// Use one snapshot. A blob's name moves from a job's row to a file's row to the trash, so separate scans could miss it.
+	// Use one snapshot. Over its life, a blob is named by a job, then by a file's row, then by a trash row. Separate scans could
+	// miss a blob that moves between them.
 	return o.Store.Rows.Snapshot(ctx, func(r storage.Reader) error {
 		var errs []error
 		for _, prefix := range []string{rows.PrefixJob, rows.PrefixFile, rows.PrefixStrandFolder, rows.PrefixTrash, rows.PrefixLeftovers} {
@@ -94,8 +95,8 @@ func (o *OrphanFinder) eachReference(ctx context.Context, fn func(name string)) 
 	})
 }
 
-// referenced returns a function that reports whether any row refers to a blob or folder. To save memory it keeps only
-// a 64-bit hash per row. A collision merely hides an orphan.
+// referenced returns a function that reports whether any row refers to a blob or folder. To save memory, it keeps only a 64-bit
+// hash of each name. A hash collision is harmless: it only makes an orphan look referenced.
 func (o *OrphanFinder) referenced(ctx context.Context) (func(name string) bool, error) {
 	var hashes []uint64
 	seed := maphash.MakeSeed()

@@ -30,8 +30,8 @@ func revisionKey(at rows.FileLocation) string {
 	return rows.PrefixRevision + at.Path + " " + rows.HashedAlias(at.Path, at.Name)
 }
 
-// validatorOf returns a hash that identifies the state of an upstream's file, and so changes when anybody writes the file. The
-// result is empty if the upstream gives neither an ETag nor a modification time.
+// validatorOf returns a hash that changes whenever anybody writes the given file at the upstream. The result is empty if the
+// upstream gives neither an ETag nor a modification time.
 //
 // The hash also covers the store's ID and the store's record of lost writes. Every file therefore begins a new series after a
 // restore or a rollback. That is needed because the lost writes may already have used the next numbers of the old series.

@@ -66,7 +66,7 @@ func resolveBelow(ctx context.Context, backend Backend, folder rows.FileLocation
 		if found || err != nil {
 			return below, found, err
 		}
-		if name == "" { // the first existing folder is the fallback for a new file
+		if name == "" { // if the file does not exist, create it under the first spelling of the folder that exists
 			name = below
 		}
 	}

@@ -92,8 +92,8 @@ func (u UpstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// RecordWhetherFolderExists updates the store's record of whether a customer's folder exists at the upstream. Failures are ignored,
-// because the next call tries again.
+// RecordWhetherFolderExists updates the store's record of whether a customer's folder exists at the upstream. Failures are
+// ignored, because the next call tries again.
 //
 // The argument expectedToExist is the caller's guess: true after an upload, for example, and false after a deletion. To keep
 // ordinary requests cheap, RecordWhetherFolderExists queries the upstream only if the store disagrees with that guess. It always
@@ -122,8 +122,8 @@ func (u UpstreamFolders) RecordWhetherFolderExists(ctx context.Context, target r
 		if !found {
 			t.Delete(rows.PrefixFolderSeen + target.Path)
 		} else if live && !t.Account(target.Holder).Erasing {
-			// The gate ignores a folder that was last seen at or before the accepted loss. This folder exists, so record a time
-			// after that loss, even if this gate's clock is still earlier.
+			// The data-loss check ignores folders that were last seen at or before the time in gate.Config.AcceptLoss. This
+			// folder exists, so record a later time, even if the gate's clock has not reached that time yet.
 			t.Put(rows.PrefixFolderSeen+target.Path, max(u.Now().Unix(), t.FileLossAcceptedAt()+1))
 		}
 		return nil

@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file handles upstream folders whose rows a restore has lost or brought back. See rows/claims.go.
+// This file handles claims, which record whose files an upstream folder may hold. Claims are written to the revocation journal,
+// so they stay correct when a restore loses a folder's rows or brings them back. See rows/claims.go.
 
 // IsFolderOwnerUncertain reports whether a claimed upstream folder may have passed to another customer. That is possible if a
 // revocation journal was lost after the claim was last recorded. The argument createdUnix is the folder's creation time, or 0.
@@ -47,8 +48,8 @@ func (u UpstreamFolders) ReservedFolders(ctx context.Context, passport registry.
 	return folders, err
 }
 
-// findFolder returns the upstream folder whose hashed path is alias, or "" if no listing shows it. It lists only the folder's
-// parents.
+// findFolder returns the upstream folder whose hashed path (rows.UpstreamFolderAlias) is given, or "" if it finds none. It
+// descends from the root, and lists only the folder's ancestors.
 func (u UpstreamFolders) findFolder(ctx context.Context, alias string) string {
 	dir := ""
 	for wanted := range rows.CandidateFolderPaths(alias + "/") {

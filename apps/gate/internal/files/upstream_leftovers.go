@@ -57,7 +57,7 @@ func (u UpstreamFolders) checkLeftoverRows(ctx context.Context, passport registr
 	err := u.Store.View(ctx, func(t *rows.Txn) error {
 		for _, e := range t.LeftoverFoldersOf(passport) {
 			switch erasing := t.Account(passport).Erasing; {
-			case erasing && e.Value == rows.LeftByMove: // skip: not yet deleted by the erasure, and a listing may hide its files
+			case erasing && e.Value == rows.LeftByMove: // skip: the erasure has yet to delete it, and listings may omit files
 			case !erasing && t.IsUpstreamFolderInUse(e.Key):
 				settled = append(settled, e.Key)
 			default:

@@ -34,8 +34,8 @@ func (u UpstreamFolders) RemoveCopiedFiles(ctx context.Context, movedFolder rows
 	return wrapUpstreamError(u.Vault.RemoveFiles(ctx, folder+"/", stored))
 }
 
-// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error only if the
-// wallet claims to have copied everything and the folder is not yet deleted. In all other cases they are just logged.
+// CheckEmptyAfterMove checks whether a folder still has files at the end of its move. Remaining files are an error if the wallet
+// claims to have copied everything, unless the folder is already deleted. Otherwise they are only logged.
 func (u UpstreamFolders) CheckEmptyAfterMove(ctx context.Context, movedFolder rows.Folder, copied vault.Copied) error {
 	folder, err := rows.Query(ctx, u.Store, func(t *rows.Txn) string { return t.UpstreamFolderName(movedFolder.Path) })
 	if err != nil {

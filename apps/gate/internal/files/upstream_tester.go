@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// These constants set how long a test result is cached. The result is kept only in memory, because a restarted gate often has
-	// a changed upstream. A failure expires quickly, so that the gate notices a repair without a restart.
+	// These constants set how long a test result is cached. The result is kept only in memory, because a restart often comes with
+	// a change of upstream. A failure expires quickly, so that the gate notices a repair without a restart.
 	keepPassedTest = 7 * 24 * time.Hour
 	keepFailedTest = time.Minute
 
@@ -45,8 +45,8 @@ func NewUpstreamTester(log *slog.Logger) *UpstreamTester {
 	return &UpstreamTester{log: log, requests: make(chan testRequest), stopped: make(chan struct{})}
 }
 
-// RunUpstreamTester tests the upstream whenever a result is needed, until ctx is cancelled. A test continues even if the request that
-// started it ends.
+// RunUpstreamTester tests the upstream whenever a result is needed, until ctx is cancelled. A test continues even if the request
+// that started it ends.
 func (u UpstreamFolders) RunUpstreamTester(ctx context.Context) {
 	defer close(u.Tester.stopped)
 
@@ -66,8 +66,8 @@ type cachedTest struct {
 	result error
 	tested time.Time
 	keep   time.Duration
-	// The field "paging" is the number of files with which listings are tested. It never decreases, so that a quick test cannot
-	// clear the failure of a full test.
+	// The field "paging" is how many files the test uses to check that listings are complete. It never decreases, so that a quick
+	// test with few files cannot clear the failure of a full test.
 	paging int
 }
 
@@ -111,7 +111,7 @@ func (u UpstreamFolders) runTest(ctx context.Context, folder string, paging int)
 		return 0, wrapUpstreamError(outage)
 	}
 
-	// Do not cache this result. By the next request there may be free space, or that request may name a writable folder.
+	// The test could not write its files. Do not cache that: the next request may find free space, or name a writable folder.
 	if errors.Is(err, upstream.ErrNoScratch) {
 		u.Tester.log.Warn("cannot test the upstream", "error", err)
 		return 0, err

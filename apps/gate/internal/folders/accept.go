@@ -21,8 +21,8 @@ import (
 
 // This file confirms to a registry that this vault stores a holder's strand.
 
-// AcceptanceSubmitter signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
-// that it stores a strand.
+// AcceptanceSubmitter signs acceptances and submits them to the holders' registries. An acceptance is the provider's public
+// statement that it stores a strand.
 type AcceptanceSubmitter struct {
 	Provider  *lookups.Provider
 	Trust     resolver.Trust
@@ -93,7 +93,7 @@ func (ar *AcceptanceSubmitter) fetchBundle(ctx context.Context) ([]byte, error) 
 		return nil, err
 	}
 
-	const awaitPublication = true // the node waits until its latest changes are published, and then responds
+	const awaitPublication = true // makes the node respond only once its latest changes are published
 	_, pages, err := home.Bundle(ctx, ar.Provider.ID, proof.Query{}, awaitPublication)
 	return pages, err
 }

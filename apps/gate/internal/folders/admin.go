@@ -104,9 +104,9 @@ func (ps *Service) EachFolder(ctx context.Context, filter FolderFilter, fn func(
 	return err
 }
 
-// RequireActivePassportOrFolderOwner returns an error unless the registry proves that the passport is active. No proof is needed
-// if the passport already has the folder. This exception lets the provider confirm a folder's owner even if the passport is
-// closed. After a restore, an erasure may need that confirmation.
+// RequireActivePassportOrFolderOwner returns an error unless the registry proves that the passport is active, or the passport
+// already has the folder. The second case exists because, after a restore, an erasure may need the provider to confirm who owns a
+// folder. That must work even if the owner's passport is deactivated or erased.
 func (ps *Service) RequireActivePassportOrFolderOwner(ctx context.Context, passport registry.ID, folder string) error {
 	if _, err := registry.ParseID(string(passport)); err != nil {
 		return grant.Errorf(vault.Invalid, "passport: %v", err)
@@ -340,8 +340,8 @@ func errLeftovers(folder string) error {
 		`may get: "dcann gate customer erase" deletes it. To keep those files, first move them at the upstream`, folder)
 }
 
-// releaseClaims does the work of UnassignByPath for an upstream folder that has no row in the store. If no claim reserves the
-// folder, the error is the one passed as notFound.
+// releaseClaims does the work of UnassignByPath for an upstream folder that has no rows.Folder row, but may be reserved by a
+// claim. If no claim reserves the folder, it returns the argument notFound.
 func (ps *Service) releaseClaims(ctx context.Context, folder string, notFound error) error {
 	return ps.Store.Update(ctx, rows.PrefixStrandFolder, func(t *rows.Txn) error {
 		result := notFound

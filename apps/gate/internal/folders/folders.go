@@ -103,8 +103,8 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 	p.Usage = rows.Usage{Places: 1}
 	p.Created = now.Unix()
 
-	// Save the account's current counter in p.Act. The same counter numbers each deletion in the revocation journal. By comparing
-	// the two numbers, a replay can skip the deletion of an earlier folder at this path.
+	// Record the account's counter at the folder's creation. Deletions in the revocation journal are numbered by the same
+	// counter, so a replay can recognise and skip the deletion of an earlier folder at this path.
 	p.Act = a.Counter
 
 	if a.Erasing {
@@ -267,8 +267,8 @@ func (ps *Service) remove(ctx context.Context, p rows.Folder, by string) error {
 	}
 }
 
-// tryRemove makes one attempt for Service.remove. A grant that the holder deposits during the attempt may still be live
-// afterwards. In that case, tryRemove keeps the folder and returns false.
+// tryRemove makes one attempt for Service.remove. If the holder deposits a grant during the attempt, that grant may still be
+// live, so tryRemove keeps the folder and returns false.
 func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (done bool, _ error) {
 	var before rows.Account
 	if _, err := ps.Store.Read(ctx, rows.PrefixAccount+string(p.Holder), &before); err != nil {
@@ -307,8 +307,8 @@ func (ps *Service) tryRemove(ctx context.Context, p rows.Folder, by string) (don
 	return done, err
 }
 
-// RemoveIfNeverUsed permanently removes the folder at folderPath if it is empty, has never been ready, and is not the destination of a
-// move.
+// RemoveIfNeverUsed permanently removes the folder at folderPath if it is empty and was never marked as used. It keeps a folder
+// whose strand is in the holder's record, or that is the destination of a move.
 func (ps *Service) RemoveIfNeverUsed(ctx context.Context, folderPath string) error {
 	var p rows.Folder
 	if found, err := ps.Store.Read(ctx, rows.PrefixStrandFolder+folderPath, &p); !found || p.Deleted != "" {

@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass AssignFolder's checks
-// twice: when the invitation is issued, and when it is redeemed.
+// This file issues invitations, and redeems those that carry existing upstream folders. Such a folder must pass AssignFolder's
+// checks twice: when the invitation is issued, and when it is redeemed.
 
 // MaxFoldersPerInvitation is the maximum number of folders in one invitation.
 const MaxFoldersPerInvitation = 16
@@ -39,7 +39,7 @@ type InvitationBatch struct {
 	// each request's label identifies an account, and an account that has an open or redeemed invitation gets no new one.
 	Run string
 
-	// Recover makes the call issue nothing, and only return the invitations that an earlier call issued for these requests.
+	// If Recover is set, the call issues nothing. It only returns the invitations that an earlier call issued for these requests.
 	Recover bool
 }
 

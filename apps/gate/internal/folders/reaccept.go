@@ -142,8 +142,7 @@ func (r *AcceptanceRenewer) accept(ctx context.Context, path string) error {
 	return r.Acceptor.accept(ctx, &holder, &p)
 }
 
-// ReadinessWarnings returns a readiness warning for gate.Gate.ReadinessChecks while strands still lack a new acceptance. It is passed the
-// provider's own record.
+// ReadinessWarnings returns a warning for gate.Gate.ReadinessChecks while strands still lack a new acceptance.
 func (r *AcceptanceRenewer) ReadinessWarnings(ctx context.Context, provider *lookups.ResolvedRecord) []string {
 	thefts := theftsOf(provider.OrgKeyring)
 	if thefts == "" {

@@ -31,8 +31,8 @@ type Feed struct {
 	Log    *slog.Logger
 }
 
-// ProcessPendingChanges is the background task that counts the pending changes in one rows.PrefixUncounted row. After a failure
-// the row is kept, and ProcessAllPendingChanges retries it.
+// ProcessPendingChanges is the background task that adds the file changes in one rows.PrefixUncounted row to their grant's total.
+// After a failure the row is kept, and ProcessAllPendingChanges retries it.
 func (nf *Feed) ProcessPendingChanges(ctx context.Context, rowKey string, _ <-chan struct{}) {
 	if err := nf.count(ctx, rowKey); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
@@ -141,8 +141,8 @@ func (nf *Feed) ReadPage(ctx context.Context, company registry.ID, afterCursor C
 			cursor = Cursor{}
 		}
 
-		// After a partial rewind, return the new cursor without any receipts. Clients assume that a page with Reset set starts at
-		// each grant's first receipt. If the page had only later receipts, clients would report gaps.
+		// If the feed was rewound only to the start of the lost period, return the new cursor without any receipts. Clients
+		// assume that a page with Reset set starts at each grant's first receipt, so later receipts would look like a gap.
 		if page.Reset && cursor.receipt != "" {
 			page.Next = cursor.receipt + "." + cursor.change + "." + restored
 			page.More = true
@@ -183,7 +183,7 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 	if !lost && !receiptLost {
 		return c
 	}
-	if !lost { // no loss is recorded, so a migration lost the receipt of a revocation at the read-only gate
+	if !lost { // a migration lost the cursor's receipt, which was for a revocation made while the gate was read-only
 		var storeRow rows.StoreInfo
 		t.Get(rows.KeyGate, &storeRow)
 		from = time.UnixMicro(storeRow.Migrated).Unix()
@@ -210,9 +210,9 @@ func rewind(t *rows.Txn, company registry.ID, c Cursor, receiptLost bool) Cursor
 // maxRenewals limits how many replaced grants originOf follows.
 const maxRenewals = 32
 
-// originOf helps a company to recognise a revoked grant when the company knows only one of its predecessors. Grants form a chain,
-// in which each replaces an earlier one. originOf follows that chain back from the revoked grant. The chain may lead to a grant
-// that this vault does not have, as after a move from another vault. In that case the result names the missing grant.
+// originOf takes the receipt of a revoked grant, and follows the chain of grants that it replaced. The chain may lead to a grant
+// that this vault does not have, as after a move from another vault. The result then names that missing grant. A company that
+// knows only the missing grant can thus tell that the revocation concerns it.
 func originOf(t *rows.Txn, receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row rows.Grant

@@ -93,7 +93,7 @@ func (n *Notifier) DeliverNotice(ctx context.Context, company string, newEvents 
 			return
 		}
 
-		// Always wait as long as the company's Retry-After demands. Only the rest of the backoff can be cut short.
+		// Always wait for the company's Retry-After. A new event can cut short only the rest of the backoff.
 		minPause := min(max(retryAfter, time.Second), longestRetry)
 		if !timeutil.Sleep(ctx, minPause) {
 			return

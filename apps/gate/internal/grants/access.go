@@ -45,9 +45,9 @@ type Access struct {
 	Facts grant.Facts
 }
 
-// Authorize checks an action on one strand of a grant. The choosePath callback picks the strand's path from the grant's paths. If the
-// action is empty, Authorize checks only that the grant is valid. tokenKey is the public key with which the client obtained its
-// token.
+// Authorize checks an action on one strand of a grant. The choosePath callback picks the strand's path from the grant's paths. If
+// the action is empty, Authorize checks only that the grant is valid. tokenKey is the public key with which the client obtained
+// its token.
 func (ac *AccessChecker) Authorize(ctx context.Context, grantName grant.Name, tokenKey jws.Multikey, action grant.Action,
 	choosePath func(paths []string) string) (*Access, error) {
 	if held := ac.BlockErr.Load(); held != nil {
@@ -77,7 +77,7 @@ func (ac *AccessChecker) Authorize(ctx context.Context, grantName grant.Name, to
 		// one of them.
 		switch p := (rows.Folder{}); {
 		case holder.Blocked: // pass no strands, so that grant.Check fails
-		case content.LinksAlone(): // the grant names no path, so any of the holder's strands qualifies
+		case content.LinksAlone(): // the grant shares only identity links and names no folder, so any strand qualifies
 			p = t.MergeStrandsIntoOneFolder(content.Iss)
 			f.Strands = p.StrandsForGrantCheck()
 		case rows.GetCached(t, rows.PrefixStrandFolder+f.Path, &p) && p.BelongsTo(content.Iss):
@@ -185,8 +185,8 @@ func (ac *AccessChecker) RecordAccess(t *rows.Txn, a *Access, c grant.ReceiptCon
 	return ac.Receipts.add(t, a.Name, &a.Row, c)
 }
 
-// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt. While such an access
-// is in progress (Accesses.Reading), RecordRead does nothing.
+// RecordRead writes the receipt of a read. Reads in quick succession count as one access with one receipt, so RecordRead does
+// nothing if the read continues an earlier access (Accesses.Reading).
 //
 // Among parallel reads under one grant, only one signs a receipt at a time. A waiting read reuses that receipt if both reads are
 // of the same strand. Otherwise the waiting read signs the next receipt in the chain.
@@ -248,8 +248,8 @@ func (ac *AccessChecker) signRead(ctx context.Context, a *Access) error {
 	})
 }
 
-// ChecksForLongTransfer returns two functions to call repeatedly during a long transfer. The first is a cheap check that the grant
-// has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
+// ChecksForLongTransfer returns two functions to call repeatedly during a long transfer. The first is a cheap check that the
+// grant has not ended, and the second runs the full authorisation. Both read the store, so they see changes made by other gates.
 func (ac *AccessChecker) ChecksForLongTransfer(ctx context.Context, a *Access) (checkNotEnded, checkAllowed func() error) {
 	content := a.Row.Content
 	path := a.Facts.Path

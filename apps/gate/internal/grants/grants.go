@@ -129,7 +129,7 @@ func (gs *Service) checkDeposit(ctx context.Context, from limit.ClientSource, ho
 	}
 
 	err = check(gs.Lookups.LookUp)
-	if err != nil && gs.Lookups.AllowLookup(from) { // the wallet may have seen a newer record of the company
+	if err != nil && gs.Lookups.AllowLookup(from) { // bypass the cache: the wallet may have seen a newer company record
 		err = check(gs.Lookups.LookUpFresh)
 	}
 	return f.Deposit, company, err
@@ -245,8 +245,8 @@ func (gs *Service) add(t *rows.Txn, g *grant.Grant, d grant.Deposit, holder, com
 	return receipt, err
 }
 
-// replacesLive reports whether a grant replaces a live one. Such a grant is accepted even if the holder exceeds their quota of
-// grants, up to twice the quota. This exception is needed because the old grant can be ended only after the new one is stored.
+// replacesLive reports whether g replaces a live grant, and so may be stored although the holder's quota of grants is full. The
+// exception is needed because the old grant can be ended only after the new one is stored. It applies up to twice the quota.
 func (gs *Service) replacesLive(t *rows.Txn, g *grant.Grant, a rows.Account) bool {
 	if g.Replaces == "" || a.Grants > 2*gs.Limits.Grants {
 		return false

@@ -103,8 +103,8 @@ func (rl *Receipts) addRestoredReceipt(t *rows.Txn, name grant.Name, row *rows.G
 		return nil
 	}
 
-	// The holder and the company may have receipts that the store has lost, so the next sequence numbers may already be used. Set
-	// the sequence number to the time of the restore in milliseconds, which is far higher than any earlier number.
+	// The holder and the company may have receipts that the store has lost, so the next sequence numbers may already be used.
+	// Jump to a number that is far higher than any earlier one: the time of the restore in milliseconds.
 	row.Seq = max(row.Seq, uint64(restored)*1000)
 	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
 	return err

@@ -152,8 +152,8 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	return p.Record, nil
 }
 
-// stopIfLeft reports whether the holder has moved the removed folder's strands to another vault. It considers only the strands
-// that the grant covers. If all of the grant's strands have moved, it also stops the grant permanently. The argument "record" is
+// stopIfLeft reports whether the holder has moved away, judging by the grant's strands in the removed folder. If none of the
+// grant's strands remains in this vault, it also disables the grant here for good, without revoking it. The argument "record" is
 // nil if the passport is gone.
 func (gs *Service) stopIfLeft(ctx context.Context, holder registry.ID, name grant.Name, record *registry.Record,
 	removed string) (hasLeft bool, _ error) {

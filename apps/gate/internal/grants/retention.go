@@ -15,8 +15,8 @@ import (
 // OldGrantPruner removes old grants and their receipts. A grant is old if its holder was erased, or if it expired more than
 // gate.Config.KeepGrants ago.
 //
-// A grant's receipts form a chain. Clients blame the provider for a chain that lacks its beginning, but not for a chain that is
-// missing entirely. The OldGrantPruner therefore always deletes a whole chain, and starts at the newest receipt.
+// A grant's receipts form a chain. Clients blame the provider if a chain lacks its beginning, but accept a chain that is missing
+// entirely. The OldGrantPruner therefore always deletes a whole chain, from the newest receipt to the oldest.
 //
 // When a customer is erased, each grant is stripped down to the fields that prevent its reuse. A row under rows.PrefixStripped
 // then records when the OldGrantPruner should revisit that grant.
@@ -36,7 +36,7 @@ type oldGrant struct {
 	expires         int64
 }
 
-// ScanStages returns the walks that find and remove old grants.
+// ScanStages returns the stages of the background scan that finds and removes old grants.
 func (rt *OldGrantPruner) ScanStages() []storewalk.Stage {
 	stages := []storewalk.Stage{rt.dropOld(rows.PrefixStripped, rt.oldStripped)}
 	if rt.Keep != 0 {
@@ -57,7 +57,7 @@ func (rt *OldGrantPruner) oldStripped(ctx context.Context, e rows.KeyValue[rows.
 
 // longExpired decodes the grant in a row, and reports whether it expired at least rt.Keep ago.
 func (rt *OldGrantPruner) longExpired(_ context.Context, e rows.KeyValue[rows.RawValue]) (row rows.Grant, old bool, _ error) {
-	// Skip access rows and damaged rows.
+	// Skip the rows that count accesses, whose keys contain a slash, and damaged rows.
 	if strings.Contains(e.Key, "/") || rows.DecodeRow(rows.PrefixGrant+e.Key, e.Value, &row) != nil {
 		return row, false, nil
 	}

@@ -18,8 +18,8 @@ import (
 // with a signed receipt, and also writes the ending to the revocation journal, which survives a restore. A grant that merely
 // expires is only marked as expired.
 
-// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If withSuccessor is set, the ending must
-// name a successor. Set asHolder if the client has a holder's token.
+// Revoke ends a grant at the request of its holder or its company, and returns the receipt. If withSuccessor is set, the ending
+// must name a successor. Set asHolder if the client has a holder's token.
 func (gs *Service) Revoke(ctx context.Context, requester registry.ID, asHolder bool, ending journal.GrantEnding,
 	withSuccessor bool) (receipt string, _ error) {
 	var row rows.Grant
@@ -42,8 +42,8 @@ func (gs *Service) Revoke(ctx context.Context, requester registry.ID, asHolder b
 		}
 	}
 
-	// The first attempt ends the grant even if the signer is busy. Retry to get the receipt too, because the company learns of
-	// the ending only from the receipt.
+	// The first attempt ends the grant, but yields no receipt if the signer is busy. Retry in that case, because the company
+	// learns of the ending only from the receipt.
 	policy := retry.Policy{For: 3 * time.Second, First: 100 * time.Millisecond, If: retry.IfErrorIs(errEndedUnsigned)}
 	return retry.Do(ctx, policy, func() (string, error) { return gs.endFor(context.WithoutCancel(ctx), requester, ending) })
 }
@@ -101,8 +101,8 @@ func checkInTime(next, old *grant.Content) error {
 	return nil
 }
 
-// EndGrant permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt was
-// signed with a key that is no longer valid.
+// EndGrant permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless the receipt
+// was signed with a key that is no longer valid.
 func (gs *Service) EndGrant(ctx context.Context, ending journal.GrantEnding) (receipt string, _ error) {
 	return gs.endFor(ctx, "", ending)
 }
@@ -158,9 +158,9 @@ func (gs *Service) endFor(ctx context.Context, actor registry.ID, ending journal
 var errEndedUnsigned = &grant.Error{Reason: vault.Unavailable, Ended: true,
 	Detail: "the vault has recorded that the grant has ended, but cannot sign the receipt now: try again later"}
 
-// storeEnding ends a grant in the store, and returns its last receipt. The row argument is the grant as last read. If
-// staleReceipt is not empty, that receipt is signed again. If the signer is down, the grant still ends, and a job signs the
-// receipt later.
+// storeEnding ends a grant in the store, and returns its last receipt. The row argument is the grant as last read. If the grant
+// has already ended, staleReceipt is its old last receipt, which is signed again. If the signer is down, the grant still ends,
+// and a job signs the receipt later.
 func (gs *Service) storeEnding(ctx context.Context, actor registry.ID, ending journal.GrantEnding, row rows.Grant,
 	staleReceipt string) (string, error) {
 	final := row.Deposit

@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file records and replays claims (rows.FolderClaim) on upstream folders. A claim's journal entry has the kind EntryCancel and a
-// subject that matches no row, so that 0.21.0 gates skip it.
+// This file records and replays claims (rows.FolderClaim), which say whose files an upstream folder may hold. A claim's journal
+// entry has the kind EntryCancel and a subject that matches no row, so that 0.21.0 gates, which lack claims, skip it.
 
 // FolderClaim returns the claim that an entry records, if it records one.
 func (e Entry) FolderClaim() (_ rows.FolderClaim, ok bool) {
@@ -21,8 +21,8 @@ func (e Entry) FolderClaim() (_ rows.FolderClaim, ok bool) {
 	return c, false
 }
 
-// RecordFolderClaim sets the state of a claim on an upstream folder, stores the claim, and queues its journal entry. A claim has its
-// own counter instead of using the account's, because an erased customer has no account.
+// RecordFolderClaim sets the state of a claim on an upstream folder, stores the claim, and queues its journal entry. A claim has
+// its own counter instead of using the account's, because an erased customer has no account.
 func RecordFolderClaim(t *rows.Txn, c rows.FolderClaim, state rows.ClaimState, now time.Time) {
 	c.Counter = max(lockClaim(t, c).Counter+1, now.UnixMicro())
 	c.State = state
@@ -43,8 +43,9 @@ func ReleaseFolderClaim(t *rows.Txn, passport registry.ID, folder string, now ti
 	}
 }
 
-// ReplayFolderClaim stores a claim from the journal, unless the store already has that claim or a newer one. A store that lost
-// the claim has also lost the folder's other rows, so a claim that is in force is stored with Reserved set.
+// ReplayFolderClaim stores a claim from the journal, unless the store already has that claim or a newer one. If the store lost
+// the claim, it has also lost the folder's other rows. A claim that is in force is therefore stored with Reserved set, which
+// keeps the folder from being assigned to another passport.
 func ReplayFolderClaim(ctx context.Context, s rows.Store, c rows.FolderClaim) (changed bool, _ error) {
 	var stored rows.FolderClaim
 	if _, err := s.Read(ctx, c.Key(), &stored); err != nil || stored.Counter >= c.Counter {

@@ -39,7 +39,7 @@ type Entry struct {
 	Counter int64
 	Subject string // the alias of a folder, a passport, a customer or an invitation
 	Name    string // the alias of a file's name; empty for the folder itself
-	// Version is the blob of the affected file version. For a deleted folder, it is DeletedByProvider or DeletedByMove.
+	// Version names the blob of the affected file version. For a deleted folder, it is DeletedByProvider, DeletedByMove or empty.
 	Version string
 }
 

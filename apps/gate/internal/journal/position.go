@@ -56,7 +56,7 @@ func (j *File) ResumeOffset(p ReplayPosition) int64 {
 		return 0
 	}
 
-	// The restore may have read only the beginning of the last line, so resume before that line.
+	// The restore may have read only a part of its last line, so replay that line again.
 	end := bytes.LastIndexByte(tail, '\n')
 	if end < 0 {
 		return 0

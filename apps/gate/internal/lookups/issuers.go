@@ -62,7 +62,7 @@ func (s *IssuerSelector) IssuerForRequest(r *http.Request) Issuer {
 	switch {
 	case !chosen.ServesPath(path):
 		s.recheck(r.Context(), host+path)
-	case isMetadata && chosen.host != host: // check Host only here, or a proxy that rewrites it would slow every request
+	case isMetadata && chosen.host != host: // only for metadata, or a proxy that rewrites Host would slow every request
 		s.recheck(r.Context(), host)
 	case !isMetadata && suggestsLongerBase(path[len(chosen.Base):]):
 		s.recheck(r.Context(), host+chosen.Base)
@@ -136,8 +136,8 @@ func (s *IssuerSelector) recheck(ctx context.Context, cause string) {
 		return
 	}
 
-	// Reuse an earlier lookup only if the same address triggered it. A lookup for another address may have run just before the
-	// URL changed.
+	// A lookup from the last second is reused only if the same address triggered it. A lookup for another address may have run
+	// just before the URL changed.
 	next := s.rechecked.Add(issuerRecheckEvery)
 	sameCause := cause == s.cause && arrived.Before(next)
 	if sameCause || s.rechecked.After(arrived) {

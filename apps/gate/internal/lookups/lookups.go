@@ -54,7 +54,7 @@ type ResolvedRecord struct {
 
 	log   string // the origin of the log that proved the record
 	mark  []byte // the resolver's summary of what it has proved about the record (resolver.Resolver.Mark)
-	since []byte // the mark from before a registry restore, if the record was checked against one
+	since []byte // the mark stored before a registry restore, if the record was checked against such a mark
 
 	unknownLog bool // the gate's trust file lacks the current log of the record's registry
 	Missing    bool // the registry lacks a record that this provider's gates once verified
@@ -126,7 +126,7 @@ type Resolver struct {
 	warned    bounded.Map[registry.Country, time.Time] // when the last warning about each country was logged
 	failures  sync.Map                                 // maps a country to the *resolver.Error of its last fetch, if that fetch failed
 
-	turns <-chan time.Time // rate-limits the lookups of store walks; each lookup consumes one tick
+	turns <-chan time.Time // rate-limits the lookups of background scans; each lookup consumes one tick
 }
 
 // erasedSeq stands in for the version of an erased record, which has none. It compares as newer than any real version.
@@ -135,14 +135,13 @@ const erasedSeq = 1 << 62
 // parsedCacheSize is the capacity of the cache of parsed records.
 const parsedCacheSize = 20_000
 
-// lookupBurstSeconds sets how many registry queries a client address may make in a burst. The burst is this many seconds' worth
-// of the address's rate limit. For example, with a limit of 5 lookups a second, an idle address may make 5 * 20 = 100 lookups at
-// once.
+// lookupBurstSeconds is the burst size of a client address's limit on registry queries, in seconds' worth of queries. For
+// example, with a limit of 5 lookups a second, an idle address may make 5 * 20 = 100 lookups at once.
 const lookupBurstSeconds = 20
 
-// passLookupsPerSecond is the combined lookup rate of all store walks over the customers. By default a registry allows an address
-// 1,000 requests a second. A walk makes at most two requests per customer, which leaves most of that limit for client requests.
-// At twice passLookupsPerSecond, listing the customers saturates two cores if the store is PostgreSQL.
+// passLookupsPerSecond is the combined lookup rate of all background scans of the customers. By default a registry allows an
+// address 1,000 requests a second. A scan makes at most two requests per customer, which leaves most of that limit for client
+// requests. At twice passLookupsPerSecond, listing the customers saturates two cores if the store is PostgreSQL.
 const passLookupsPerSecond = 100
 
 // The values for the last argument of Resolver.ResolveAndCache, which says whether to bypass the cache.
@@ -207,8 +206,8 @@ func (ps *Resolver) LookUp(ctx context.Context, id registry.ID) *ResolvedRecord 
 		return p
 	}
 
-	// Anybody can trigger the fresh query below, so limit its rate. If the query is skipped, the cached absence still expires
-	// within seconds.
+	// A gate has verified this record before, so the node that reported it absent may be lagging. Anybody can trigger the fresh
+	// query below, so limit its rate. If the query is skipped, the cached absence still expires within seconds.
 	var everybody limit.ClientSource
 	if ps.rechecks.Take(everybody, 1, ps.now()) > 0 {
 		return p
@@ -255,10 +254,10 @@ func (ps *Resolver) LookUpAtLeastStoredVersion(ctx context.Context, id registry.
 	return p
 }
 
-// RefreshIfEpochBelow makes sure that the organisation's record has at least the epoch that a grant names. If the record's epoch
-// is lower, the holder has seen a newer record, so RefreshIfEpochBelow fetches the newest record from the registry. If the fetch
-// fails, the organisation is returned as unproved. Returning the stale record instead would make the gate wrongly reject a new
-// grant as issued to a different owner.
+// RefreshIfEpochBelow fetches an organisation's newest record from the registry if the given record's epoch is below minEpoch.
+// That happens when a holder has signed a grant after seeing a newer record than the gate has. If the fetch fails, the
+// organisation is returned as unproved. With the stale record, the gate would wrongly reject the grant as issued to a different
+// owner.
 func (ps *Resolver) RefreshIfEpochBelow(ctx context.Context, organisation *ResolvedRecord, minEpoch uint64) *ResolvedRecord {
 	if organisation.Record == nil || organisation.Epoch >= minEpoch {
 		return organisation
@@ -348,8 +347,8 @@ func (ps *Resolver) find(ctx context.Context, id registry.ID, fresh bool, storeE
 	return p
 }
 
-// ResolveForBackgroundScan looks up a record for a store walk over all customers, and first waits for the rate limit that all
-// walks share. It does not write an unchanged record to the store, and does not add the record to the cache that requests use.
+// ResolveForBackgroundScan looks up a record for a scan of all customers, after waiting for the rate limit that all such scans
+// share. It does not write an unchanged record to the store, and does not add the record to the cache that requests use.
 func (ps *Resolver) ResolveForBackgroundScan(ctx context.Context, id registry.ID) *ResolvedRecord {
 	select {
 	case <-ps.turns:
@@ -389,7 +388,7 @@ func (ps *Resolver) storeKeys(ctx context.Context, p *ResolvedRecord, storeEvery
 	}
 
 	return ps.store.Update(ctx, p.ID, func(t *rows.Txn) error {
-		// If the account is missing, it has been erased meanwhile.
+		// Do not recreate an account that was erased meanwhile.
 		if a := (rows.Account{}); t.Get(rows.PrefixAccount+string(p.ID), &a) {
 			p.CopyKeysTo(&a)
 			t.PutAccount(p.ID, a)

@@ -98,7 +98,7 @@ func (pv *Provider) RequireKnownIdentity(ctx context.Context) error {
 }
 
 // LookUpRecord returns the provider's record, and updates the gate's identity from it. It returns an error if the gate may not
-// act for the provider. The result then has no record, so a caller that ignores the error still cannot pass an access check.
+// act for the provider. The result's Record field is then nil, so access checks fail even if the caller ignores the error.
 func (pv *Provider) LookUpRecord(ctx context.Context) (*ResolvedRecord, error) {
 	p := pv.Lookups.LookUp(ctx, pv.ID)
 	if p.Unproved != nil {
@@ -154,7 +154,7 @@ func (pv *Provider) updateIdentity(ctx context.Context, p *ResolvedRecord) error
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.ID)
 	}
 
-	// Keep the current key until the record lists the reloaded one, so that an unlisted key cannot stop the gate.
+	// Keep using the current key until the provider's record lists the reloaded key. Otherwise a reload could stop the gate.
 	signer := pv.wantedKey()
 	keyIndex := pv.indexOf(signer, p.Record)
 	if keyIndex < 0 {

@@ -12,12 +12,12 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// This file compares a record with the version stored in its account, in case the registry was restored after that version was
-// stored. A restore makes sequence numbers unreliable: a thief's updates can reuse a lost number, and the owner's repair may have
-// a lower number than the lost change.
+// This file compares a registry record with the version stored in the gate's account row, in case the registry has since been
+// restored from a backup. Sequence numbers cannot be compared across such a restore. A thief's update can reuse the number of a
+// lost update. When the owner repeats a lost update, it may get a lower number than it had before.
 //
-// The account therefore stores the resolver's summary of the record (resolver.Resolver.Mark). Once one of the provider's gates
-// has verified a change, all of the provider's gates reject any version of the record without that change.
+// The account therefore stores a mark: the resolver's summary of the record (resolver.Resolver.Mark). Once one of the provider's
+// gates has verified a change, all of the provider's gates reject any version of the record without that change.
 
 // lostChange returns the error for clients when a registry restore has lost a change to a record, and the record's owner has not
 // yet made the change again.

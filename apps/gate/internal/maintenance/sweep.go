@@ -52,8 +52,8 @@ const retryJobAfter = 10 * time.Minute
 
 // RunAllDueMaintenance runs all maintenance that is due, at full speed. It continues after a failure.
 func (m *Sweeper) RunAllDueMaintenance(ctx context.Context) error {
-	// Refresh the provider's record, and with it the time of the last registry proof. If the refresh fails, the jobs that depend
-	// on that time wait.
+	// Refresh the provider's record, because expiry is judged by the time of its last proof (lookups.Provider.NowLowerBound). If
+	// the refresh fails, the jobs that depend on that time wait.
 	_, _ = m.Provider.LookUpRecord(ctx)
 
 	month, err := m.Meter.MonthDueForStorageScan(ctx)
@@ -222,7 +222,7 @@ func (m *Sweeper) deletesFiles(kind rows.JobKind) bool {
 	if !m.Deleter.UsesUpstream() {
 		return kind == rows.JobDeleteBlob
 	}
-	// JobDropUnused counts too, because it lists a folder, and a listing removes old scratch files.
+	// JobDropUnused counts too, because it lists a folder, and listing a folder deletes the gate's old temporary files in it.
 	return kind == rows.JobErase || kind == rows.JobDropUnused
 }
 

@@ -126,8 +126,8 @@ func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 	})
 }
 
-// DatabaseCopyName returns a name that distinguishes a copied database from its original, since both have the same store ID.
-// Promotion does not change the name.
+// DatabaseCopyName returns a name that distinguishes a copied database from its original, since both have the same store ID. The
+// original's name is "". A copy keeps its name when it is promoted.
 func (o *DeletionGuard) DatabaseCopyName(ctx context.Context) (copyName string, _ error) {
 	o.listing.Do(func() { o.awaitListing(ctx) })
 
@@ -165,9 +165,9 @@ func (o *DeletionGuard) PromoteCopyToOriginal(ctx context.Context) error {
 		return err
 	}
 
-	// A copied database keeps the original's store ID, so the heartbeat's store ID does not show whether its writer shares this
-	// store. If the writer does share it, the writer will add this gate to the store's owners. Stop watching the heartbeat as
-	// soon as this gate is an owner.
+	// Check whether the gate that writes the heartbeat uses another database. The heartbeat's store ID does not tell, because a
+	// copied database keeps the original's ID. If both gates share one database, the other gate will add this one to the store's
+	// owners, so stop watching the heartbeat as soon as this gate is an owner.
 	err := CheckBucketNotInUse(ctx, o.Blobs, o.Provider, func(Heartbeat) bool { return o.requireOriginal(ctx) == nil })
 	if errors.Is(err, ErrBucketInUse) {
 		return fmt.Errorf("%w: stop that gate for good before you promote this one", err)
@@ -192,8 +192,9 @@ func promoteStore(t *rows.Txn, storeID, journal string) {
 	rollback.PutStoreOwners(t, storeID, journal, branch)
 }
 
-// DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. Such a copy lists the
-// gate as an owner, but its commit stamp is older than the one in the bucket's heartbeat.
+// DetectAndFlagCopiedStore flags the store as a copy if its database was copied together with the journal. Such a copy still
+// lists the gate as an owner. It is recognised by its commit stamp (a commit counter), which is lower than the one in the
+// bucket's heartbeat.
 //
 // Call this function before the gate writes its first heartbeat to the store, because that write advances a commit stamp.
 func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat Heartbeat) {
@@ -208,7 +209,7 @@ func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat 
 	}
 }
 
-// PromoteIfMigrated promotes a migrated store if the migration used the given journal.
+// PromoteIfMigrated clears the flag that marks a store as a copy, if a migration with the given journal created the store.
 func PromoteIfMigrated(t *rows.Txn, storeID, journalID string) {
 	var row CopiedStoreRow
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journalID {
