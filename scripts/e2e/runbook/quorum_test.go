@@ -176,8 +176,9 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	for server := range c.auditors {
 		c.WriteFile("xa/"+server+"/checkpoint-key.pem", string(pem))
 	}
-	for _, node := range []string{"xa/n1", "xa/n2"} {
+	for i, node := range []string{"xa/n1", "xa/n2"} {
 		c.StartServer(node, "%s", c.StopServer(node, syscall.SIGTERM))
+		c.AwaitResponseContaining(c.nodes[i]+"/readyz", "") // until it has caught up, the node may serve the previous policy
 	}
 
 	c.changePolicy("--checkpoint " + next)
