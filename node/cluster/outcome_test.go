@@ -34,7 +34,8 @@ func TestWriteOutcomeIsUnknownIfNodeFails(t *testing.T) {
 				<-w.proposer.queue
 				tc.strike(t, n)
 
-				// NoLeader must not be set, because it tells a follower of any release that the write is safe to resend.
+				// NoLeader must not be set. A follower, whatever its release, takes that flag to mean that the write is safe to
+				// resend.
 				if p := peerrpc.NewWireError(<-failed); p.Cause != string(cause.OutcomeUnknown) || p.NoLeader {
 					t.Errorf("the proposed write: got %+v, want an unknown outcome", p)
 				}

@@ -69,7 +69,7 @@ func (c *Cluster) UnreachablePeersWarning() string {
 }
 
 // UnreachableVoters returns the number of voters, and the names of those that have been unreachable for Config.ReportWait. If
-// this node is too stale for bounded reads, the list includes every unreachable voter, however short its outage.
+// this node's state exceeds the staleness limit for reads, the list includes every unreachable voter, however short its outage.
 func (c *Cluster) UnreachableVoters() (totalVoters int, unreachable []string) {
 	minimum := c.cfg.ReportWait
 	if c.freshness.checkBounded() != nil {
@@ -96,8 +96,8 @@ func (c *Cluster) IsLeaderless() bool {
 // each other. The text contains no host names or paths.
 func (c *Cluster) SplitBrainWarning() string { return c.others.SplitBrainWarning() }
 
-// WasDroppedByRecovery reports whether this node is on the old side of a split brain. It returns true once a recovered node has
-// said that the recovery dropped this node. That report comes in a hello reply, which normally only the old leader receives.
+// WasDroppedByRecovery reports whether a recovery from quorum loss has formed a new cluster without this node. This node learns
+// that from a recovered node's reply to a hello request. Normally only the old leader receives such a reply.
 func (c *Cluster) WasDroppedByRecovery() bool { return c.others.WasDroppedByRecovery() }
 
 // describeOutages lists the named nodes whose outage has lasted for at least the given duration. It returns "" if there are none.

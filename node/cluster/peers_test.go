@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// A node that cannot reach its peers tells clients the cause. Only the operator sees the peers' host names.
+// A node that cannot reach its peers tells clients why, but shows the peers' host names only to the operator.
 func TestIsolatedNodeHidesHostNamesFromClients(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const host = "private.example"

@@ -71,7 +71,7 @@ func (p *proposer) run() {
 	var batch []proposal // the first commands of the next batch
 	entries := 0         // number of Raft entries in the previous batch
 	for {
-		// Wait for commands, unless one is left over from the previous batch. That command has waited long enough.
+		// Wait for more commands, unless a command did not fit into the previous batch. That command has already waited.
 		if len(batch) == 0 {
 			select {
 			case first := <-p.queue:
@@ -106,7 +106,7 @@ func (p *proposer) run() {
 	}
 }
 
-// awaitCommands lets the queue grow while other batches are in flight.
+// awaitCommands delays the next batch while other batches are in flight, so that more commands can be queued for it.
 func (p *proposer) awaitCommands() {
 	var timeout <-chan time.Time
 	// The caller has already taken one command from the queue, so the batch has room for BatchCommands-1 more.

@@ -18,8 +18,8 @@ func (p *proposer) sendApproval(pr proposal) {
 		return
 	}
 
-	// Increment p.approvals before checking the term. While that counter is positive, the transport requests no votes for this
-	// node, so the entry cannot be appended in a later term.
+	// Increment p.approvals before approvalEntry checks the term. While the counter is positive, this node requests no votes. It
+	// therefore cannot be re-elected, and Raft cannot append the entry in a later term.
 	p.approvals.Add(1)
 	entry, refusal := p.approvalEntry(pr)
 	if entry == nil {
@@ -63,9 +63,9 @@ func (p *proposer) approvalEntry(pr proposal) (*proposedEntry, outcome) {
 
 	commands, known, err := p.state.BuildApprovalCommands(pr.command.Approval(), now)
 	if known != nil || err != nil {
-		// The state has changed since the submitter validated the approval. PinChanged makes the submitter validate the approval
-		// again. No rejection is returned here, because the submitter must confirm this node's leadership before it reports a
-		// rejection.
+		// The state has changed since the submitter validated the approval. Set PinChanged, which makes the submitter validate
+		// the approval again. Do not reject the approval here: a deposed leader's state may be outdated, so the submitter
+		// confirms this node's leadership before it reports a rejection.
 		return nil, outcome{result: state.Result{PinChanged: true}}
 	}
 

@@ -49,7 +49,7 @@ func (b *backlog) done() {
 
 func (b *backlog) worthWaiting() bool { return b.writes.Load() > smallBacklog && b.queued() < b.enough }
 
-// await lets the queue grow while the backlog is long. Its first argument is the time when the batch got its first command.
+// await delays a batch while many writes await verification. Its first argument is the time when the batch got its first command.
 func (b *backlog) await(began time.Time, closing <-chan struct{}) {
 	for b.worthWaiting() {
 		select {

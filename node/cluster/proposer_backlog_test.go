@@ -13,7 +13,7 @@ func TestBatchingDelaysWritesOnlyUnderLoad(t *testing.T) {
 	tests := []struct {
 		name      string
 		expected  int
-		parseTime time.Duration // how long the other, announced writes take to parse (none of them is then submitted)
+		parseTime time.Duration // how long the other writes stay in the backlog (they are never submitted)
 		want      time.Duration
 	}{
 		{"a lone write", 0, 0, 0},

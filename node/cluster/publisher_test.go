@@ -73,7 +73,7 @@ func TestRestoredRegistrySignsUnderNewOrigin(t *testing.T) {
 			t.Fatalf("want the next leader to extend the log under the same origin, got:\n%s", newer.Note)
 		}
 
-		// Restore the backup to a new cluster, with the same key and an empty record of signatures.
+		// Restore the backup to a new cluster. Use the same key, but a new keyModule that has not signed anything yet.
 		m = &keyModule{Signer: m.Signer}
 		g := newFleet(t, 3, newNet(), m.configure)
 		for _, s := range g.servers {
@@ -178,7 +178,6 @@ func TestNodeWithWrongRootHashExits(t *testing.T) {
 	}
 }
 
-// n3 is the only node without a checkpoint key. It must warn about the missing key while it is still a follower.
 func TestFollowerWithoutCheckpointKeyWarns(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages

@@ -56,7 +56,7 @@ func TestReadDoesNotJoinLeadershipCheckInProgress(t *testing.T) {
 	}
 }
 
-// AwaitAppliedIndex returns when the given Raft index is applied, or with an error when its context ends.
+// AwaitAppliedIndex also returns, with an error, when its context ends.
 func TestAwaitAppliedIndexReturnsOnceIndexIsApplied(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -139,8 +139,8 @@ func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
 	})
 }
 
-// Nodes must serve bounded reads even with the longest allowed lease, which waitSettled checks. With a longer lease, no node
-// would ever serve them.
+// With MaxLeaseTimeout, nodes must still be fresh enough to serve reads with bounded staleness (waitSettled checks that). With a
+// longer lease, no node would ever be fresh enough.
 func TestBoundedReadsSucceedWithMaxLeaseTimeout(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
@@ -151,8 +151,9 @@ func TestBoundedReadsSucceedWithMaxLeaseTimeout(t *testing.T) {
 	})
 }
 
-// A restarted node reports a staleness of at least two lease timeouts, because a message from the leader can be that old. If the
-// node measured staleness from its own start, it would serve bounded reads even when the lease is too long to allow them.
+// A restarted node reports a staleness of at least two lease timeouts, because its leader may have been deposed that long ago
+// without knowing it. If the node measured staleness from its own start, it would serve bounded reads even when the lease is too
+// long to allow them.
 func TestRestartedNodeDoesNotUnderstateStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const lease = 2 * time.Second

@@ -178,7 +178,7 @@ type readRound struct {
 
 func newReadRounds() *readRounds { return &readRounds{wake: make(chan struct{}, 1)} }
 
-// join returns the next round, and creates it if necessary.
+// join returns the round that has not begun yet, and creates that round if necessary.
 func (r *readRounds) join() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -62,7 +62,7 @@ func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
 func TestRegistryTimeIgnoresLeaderClockJump(t *testing.T) {
 	for _, jump := range []time.Duration{9 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		t.Run(jump.String(), func(t *testing.T) {
-			// With guardOff, the test disables the clock check, and expects registry time to jump or a valid write to fail.
+			// In the run with guardOff, the clock check is disabled. Registry time must then jump, or a valid write must fail.
 			withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 				var machine fakeClock
 				f := startCluster(t, 3, func(name string, c *Config) {

@@ -47,7 +47,7 @@ func TestStalenessGrowsWhileDeposedLeaderHangs(t *testing.T) {
 // After its machine was suspended, a leader adds the suspended time to its staleness, and checks that it still leads. The
 // monotonic clock stops during a suspension, so only the wall clock shows how old the data is.
 func TestLeaderCountsSuspendedTimeAsStaleness(t *testing.T) {
-	// With guardOff, the wall clock stops during the suspension too, and the test expects understated staleness.
+	// In the run with guardOff, the wall clock also stops during the suspension. The node must then understate its staleness.
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		f, clocks := startSuspendable(t, guardOff)
 		n1 := f.makeLeader("n1")
@@ -68,7 +68,6 @@ func TestLeaderCountsSuspendedTimeAsStaleness(t *testing.T) {
 	})
 }
 
-// Like a leader, a follower adds the time for which its machine was suspended to its staleness.
 func TestFollowerCountsSuspendedTimeAsStaleness(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, clocks := startSuspendable(t, false)

@@ -26,8 +26,8 @@ type stalledSender struct {
 	sender  string        // name of the stalled node; valid once the sender has stalled
 	giveUp  chan struct{} // closed to make the stalled send fail
 
-	// If this hook is set, the snapshot is delayed until the hook returns true. The sender's AppendEntries requests to the
-	// snapshot's receiver are then dropped for the rest of the term.
+	// If this hook is set, the first snapshot is not sent until the hook returns true. From the start of that wait until the end
+	// of the term, the sender's AppendEntries requests to the receiver are dropped.
 	ready func(receiver string) bool
 }
 
@@ -82,7 +82,7 @@ func (l *stallLinks) Transport() (raft.Transport, error) {
 	return &stallTransport{memTransport: trans.(*memTransport), stall: l.stall}, nil
 }
 
-// Interrupt implements Interrupter.
+// Interrupt implements peerrpc.RaftReceiveInterrupter.
 func (l *memLinks) Interrupt() {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
@@ -254,7 +254,6 @@ func TestDeposedLeaderCannotBlockSnapshotReceiver(t *testing.T) {
 	})
 }
 
-// A node can be shut down while it waits for the rest of a snapshot.
 func TestNodeCanShutDownWhileReceivingSnapshot(t *testing.T) {
 	t.Parallel()
 	for _, after := range []int64{0, partialSnapshotBytes} {
@@ -268,7 +267,6 @@ func TestNodeCanShutDownWhileReceivingSnapshot(t *testing.T) {
 	}
 }
 
-// A leader can be shut down while its snapshot is stuck in the network.
 func TestNodeCanShutDownWhileSendingSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()

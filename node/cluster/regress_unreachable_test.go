@@ -84,7 +84,6 @@ func TestUnreachableLeaderTransfersLeadership(t *testing.T) {
 	})
 }
 
-// A leader that the others cannot call, and that cannot hand over either, stops its heartbeats.
 func TestUnreachableLeaderStopsHeartbeatsIfTransferFails(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var messages operatorMessages

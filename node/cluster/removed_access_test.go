@@ -48,7 +48,7 @@ func TestRemovedNodeCannotLead(t *testing.T) {
 		}
 		defer stub.(io.Closer).Close()
 
-		// The heartbeat must be rejected whichever sender its header claims.
+		// The heartbeat must be rejected, whether its header names the real sender or a member.
 		for to, claimed := range map[string]string{"n1": "n3", "n2": "n1"} {
 			header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(claimed), Addr: []byte(claimed)}
 			heartbeat := &raft.AppendEntriesRequest{RPCHeader: header, Term: 1000}

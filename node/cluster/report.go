@@ -25,7 +25,7 @@ const highWaterSaveInterval = time.Second
 // reportReply is the leader's reply to a report.Report.
 type reportReply struct {
 	Term   uint64 `cbor:"1,keyasint"`
-	Commit uint64 `cbor:"2,keyasint"` // covers every acknowledged write
+	Commit uint64 `cbor:"2,keyasint"` // the leader's commit index, which covers every acknowledged write
 
 	// HighWaterMarks holds each member's high-water mark. All members store them for membership.StartupCheck.
 	HighWaterMarks map[string]startup.HighWaterMark `cbor:"3,keyasint,omitempty"`
@@ -43,7 +43,7 @@ type reportReply struct {
 // confirmed its leadership within this time.
 func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTimeout }
 
-// reportToLeader sends this node's report, and renews this node's freshness from the reply.
+// reportToLeader sends this node's report to the leader, and uses the reply to update the estimate of this node's staleness.
 func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	ctx, cancel := context.WithTimeout(ctx, f.cfg.ElectionTimeout)
 	defer cancel()

@@ -384,7 +384,7 @@ func TestStartupRejectsChangedNodeName(t *testing.T) {
 	})
 }
 
-// A first start that crashed after storing the term, but before the first entry, does not prevent the next start.
+// A node's first start may crash after storing the Raft term, but before storing the first entry. The next start must succeed.
 func TestInterruptedBootstrapResumes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()

@@ -89,7 +89,6 @@ func TestTimelinesShareOnlyEntriesBeforeOmittedWrite(t *testing.T) {
 	})
 }
 
-// An online backup can be restored to a cluster of one node or of three.
 func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	t.Parallel()
 	for _, count := range []int{1, 3} {
@@ -147,8 +146,9 @@ func TestBackupCanBeRestoredToOneOrThreeNodes(t *testing.T) {
 	}
 }
 
-// Each restored voter starts in a random Raft term. The test adds latency to the voter with the highest term, so its votes arrive
-// only after each election is decided. Unless the other voters have adopted that term, the slow voter deposes every leader.
+// Each restored voter starts in a random Raft term. The test adds latency to the voter with the highest term, so that its replies
+// arrive only after each election is decided. The other voters must adopt that highest term. Otherwise the slow voter would
+// depose every leader that they elect.
 func TestRestoredVotersElectStableLeaderDespiteLatency(t *testing.T) {
 	const restores, maxElections = 30, 4
 	inBubble(t, func(t *testing.T) {

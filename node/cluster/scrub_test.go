@@ -62,7 +62,6 @@ func TestScrubRemovesErasedBytesFromEveryFile(t *testing.T) {
 			t.Fatal("precondition not met: the signed text is in no file")
 		}
 
-		// Deactivate and erase the passport, and scrub.
 		deactivate := p.next(registry.Deactivate)
 		n.mustSubmit(t, deactivate)
 

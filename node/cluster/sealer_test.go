@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The method seals returns the number of seals in the registry's log. A seal is a leaf with the map root that covers all earlier
-// entries.
+// The method seals returns the number of seals in the registry's log. A seal is a leaf that holds the root of the map, as of all
+// earlier entries.
 func (n *node) seals(t testing.TB) (count int) {
 	t.Helper()
 	for from := uint64(0); ; {

@@ -171,8 +171,8 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready startup.PreparedNode
 		c.startPeerLoops(logger)
 	}
 
-	// Raft is running, but the filter keeps it from voting and from receiving messages until c.participate is called. A node that
-	// restarts with data first checks with its peers that the data were not rolled back (membership.StartupCheck).
+	// Raft is running, but the transport filter keeps this node from voting and from receiving Raft messages until c.participate
+	// is called. A node that restarts with data first asks its peers whether the data were rolled back (membership.StartupCheck).
 	if ready.MayParticipate {
 		c.participate()
 		return c, nil

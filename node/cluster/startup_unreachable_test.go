@@ -56,7 +56,6 @@ func TestRestoredNodeStartsWhileAnotherIsUnreachable(t *testing.T) {
 		all := f.createPassports("n1", 10)
 		data := f.backup()
 
-		// Restore all three nodes from one backup, and start them.
 		restoredFleet := newFleet(t, 3, newSlowTimeoutNet(), nil)
 		n3 := restoredFleet.server("n3")
 		for _, s := range restoredFleet.servers {

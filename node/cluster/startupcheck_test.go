@@ -92,8 +92,8 @@ func TestRecoveringNodeSurvivesHelloFromPeer(t *testing.T) {
 	})
 }
 
-// The startup check takes the registry ID and the voter list from the running node. Here a peer belongs to another registry, but
-// is not in the voter list. The check must only log the mismatch, and pass.
+// The replica r1 has another registry's data. Since r1 is not a voter, the check must log the mismatch and still pass. The test
+// also shows that newStartupCheck takes the registry ID and the voter list from the running node.
 func TestStartupCheckIgnoresAReplicaOfAnotherRegistry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

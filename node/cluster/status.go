@@ -186,8 +186,8 @@ func (c *Cluster) NotReadyReasons() []error {
 		return []error{errtext.AddPrivateDetails(fmt.Errorf("%w (%s)", lifecycle.ErrStopped, errtext.PublicCauseOrLogHint(err)), err.Error())}
 	}
 
-	// err is the main reason why the node is not ready, and "named" is the wire.Ability (clock or storage) that err concerns, if
-	// any. The loop below skips that ability's fault, to avoid reporting it twice.
+	// Find err, the main reason why the node is not ready. If err is about the clock or the storage, the variable "named" holds
+	// that ability. The loop below then skips the health fault of that ability, so that the problem is not reported twice.
 	named, err := wire.AbilityClock, c.clocks.CheckWallClock(health.CheckAsAnyRole)
 	if err == nil {
 		named, err = "", c.checkServesReads()

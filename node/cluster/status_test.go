@@ -103,7 +103,6 @@ func TestLeaderChangeIsDetectedOncePerTerm(t *testing.T) {
 	}
 }
 
-// Status and LocalOverview fill in the fields from which the metrics are computed.
 func TestStatusIncludesValuesForMetrics(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

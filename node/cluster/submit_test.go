@@ -38,7 +38,6 @@ func TestSubmitIsIdempotent(t *testing.T) {
 	})
 }
 
-// An update is accepted immediately after the operation that it follows has been acknowledged.
 func TestBackToBackUpdatesOfOnePassportAreAccepted(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
@@ -246,7 +245,7 @@ func TestWriteIsRecheckedBeforeItIsRejected(t *testing.T) {
 	})
 }
 
-// Submit returns at its context's deadline even if the log's disk hangs.
+// Submit must return even if the disk of the Raft log hangs.
 func TestSubmitReturnsAtDeadline(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)

@@ -26,7 +26,6 @@ func TestRestoreBeginsNewTimeline(t *testing.T) {
 
 		f.createPassports("n1", 3)
 
-		// Restore the same backup twice.
 		seen := original
 		for range 2 {
 			restoredFleet := newFleet(t, 3, newNet(), nil)

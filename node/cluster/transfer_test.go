@@ -163,9 +163,9 @@ func TestOneAppendEntriesRequestCanCarry64Batches(t *testing.T) {
 	}
 }
 
-// If a reply is lost, the leader resends the entries that directly follow a snapshot. The receiver would normally check the entry
-// that precedes them, but no Raft log has that entry any more. The receiver must therefore compare the request's first entry with
-// the receiver's own log.
+// If a reply is lost, the leader resends the entries that directly follow a snapshot. Raft would check the entry that precedes
+// the resent ones, but that entry is in the snapshot and not in the Raft log. The receiver must therefore compare the request's
+// first entry with the receiver's own log.
 func TestFollowerAcceptsResentEntriesAfterSnapshot(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.FilteringTransport

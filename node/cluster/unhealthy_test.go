@@ -211,7 +211,7 @@ func (run *scenarioRun) play() (writes, proofs time.Duration) {
 
 	// Inject the faults.
 	for i, fault := range run.faults {
-		if fault == keyMissing && i > 0 { // this fault needs a restart, so inject it first, while the fleet still works
+		if fault == keyMissing && i > 0 { // keyMissing needs a restart, so inject it before the other fault
 			run.injectFault(unhealthy[i], fault)
 		}
 	}
@@ -268,8 +268,8 @@ func (run *scenarioRun) playShared() {
 	}
 	run.mustKeepTerm(term, time.Now(), 15*time.Second+run.stableFor)
 
-	// These faults may cause an election even if all nodes have them. Some are detected only on the leader, which then seems to
-	// be the only unhealthy node. With the other faults, Raft or the test itself changes the leader.
+	// The faults in this list may cause an election even if all nodes have the same fault. Some of them are detected only on the
+	// leader, which then seems to be the only unhealthy node. For the rest, Raft or the test itself changes the leader.
 	moves := []*persistentFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if run.term() != term && !slices.Contains(moves, fault) {
 		run.t.Errorf("a fault that all nodes share moved the term from %d to %d, want no election", term, run.term())
@@ -348,8 +348,8 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	}
 	run.await(name+" is reported as unhealthy, and another leads", time.Now(), writesAfterStall, func() bool {
 		n := run.server(name).node()
-		// A restarted node that cannot reach a majority has not begun to take part in Raft. It reports the problem through
-		// CheckReady, not as a health fault.
+		// A running node must report the health fault, with one exception. A restarted node that cannot reach a majority does not
+		// take part in Raft yet, and reports the problem only through CheckReady.
 		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.AssessHealth().Active.Affect(fault.ability) {
 			return false
 		}
@@ -359,8 +359,8 @@ func (run *scenarioRun) mustBeReportedUnhealthy(name string) {
 	})
 }
 
-// mustKeepTerm waits until the Raft term has stayed unchanged for the given span. The other arguments are the last known term and
-// the time when it was observed.
+// mustKeepTerm waits until the Raft term has stayed unchanged for the given span. The caller passes the last known term, and the
+// time at which that term was observed.
 func (run *scenarioRun) mustKeepTerm(term uint64, since time.Time, span time.Duration) {
 	run.await("leadership comes to rest", time.Now(), writesAfterStall+span, func() bool {
 		if now := run.term(); now != term {

@@ -163,8 +163,8 @@ func (w *writes) submitAsLeader(ctx context.Context, priority health.WritePriori
 			return state.Result{}, err
 		}
 
-		// The clock is not checked here. The proposer checks the clock before writing, and w.revalidate checks it before
-		// rejecting a write.
+		// This validation does not check that the clock is correct. The proposer does so before it proposes the write, and
+		// w.revalidate does so before the write is rejected.
 		p, known, err := validate(w.clocks.Now())
 		if err != nil {
 			p, known, err = w.revalidate(ctx, validate)

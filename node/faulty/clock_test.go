@@ -11,7 +11,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// fileClock is offset by the number of seconds in a file, and picks up changes to that file.
 func TestFileClockAppliesOffsetFromFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "clock")

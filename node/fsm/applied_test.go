@@ -24,7 +24,6 @@ func TestWaitReturnsWhenIndexIsApplied(t *testing.T) {
 	}
 	wg.Wait()
 
-	// A cancelled wait returns an error.
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := a.wait(ctx, nil, 1000); err == nil {

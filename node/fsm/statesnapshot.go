@@ -16,7 +16,7 @@ import (
 // This file makes snapshots of the state, the registry's Pebble database: to send to another node, to back up, or to verify.
 
 // sentSnapshot is a snapshot that is being streamed to another node. The receiver will need the Raft entries that follow the
-// snapshot. The Raft log is therefore not truncated while the snapshot is open, nor for keepLogAfterSend afterwards.
+// snapshot. MustKeepRaftLog therefore returns true while the snapshot is open, and for keepLogAfterSend afterwards.
 type sentSnapshot struct {
 	*StateSnapshot
 	snaps  *SnapshotStore

@@ -43,10 +43,10 @@ var ErrWitnessAhead = errors.New("a witness has a checkpoint that this log lacks
 // ConfirmLogIsCurrent returns nil once a quorum of witnesses has confirmed that they have seen nothing beyond this node's log. If
 // all of a registry's disks were rolled back, this check detects the rollback before the registry signs a fork.
 //
-// If the trust file has two quorums (proof.Trust.WithWitnessesOf), the first is always required. If either were enough, two
-// signers could fork the log by each satisfying a different quorum. However, the first quorum's witnesses may have been rolled
-// back together with the registry. The call therefore also waits for the second quorum, unless too few of its witnesses are
-// responsive. Any witness can object.
+// The trust file may have two quorums, one from the node's settings and one from the root zone (proof.Trust.WithWitnessesOf). The
+// first is always required. If either were enough, two signers could fork the log by each satisfying a different quorum. However,
+// the first quorum's witnesses may have been rolled back together with the registry. The call therefore also waits for the second
+// quorum, unless too few of its witnesses are responsive. Any witness can object.
 //
 // If a witness presents a conflicting checkpoint with the log's own signature, this call and later calls return ErrWitnessAhead
 // for as long as the log lacks that checkpoint. A witness may also claim a size that the log never signed, without presenting a
@@ -238,14 +238,14 @@ func (ws *WitnessClient) askSize(ctx context.Context, w proof.Witness, q LogConf
 	size, reported := errors.AsType[wire.WitnessSize](err)
 	switch {
 	case reported && q.neverSigned(int64(size)):
-		const proved = false // the witness has claimed this size, but has not proved it
+		const proved = false
 		ws.addObjection(w, q.Next.Origin, int64(size), proved)
 		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
 	case reported:
 		return nil
 	case errors.Is(err, registry.Unverifiable):
-		// The witness did not dispute the old size of 0, so it has cosigned nothing. It rejected the request for another reason:
-		// an auditor, for example, rejects a checkpoint with an old timestamp.
+		// The witness did not dispute the old size of 0, so it has cosigned nothing. It rejected the request for another reason.
+		// For example, an auditor rejects a checkpoint with an old timestamp.
 		return nil
 	case errors.Is(err, registry.Forbidden) && q.Published == "": // the witness does not know the new log yet
 		return nil

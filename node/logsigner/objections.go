@@ -87,7 +87,7 @@ type ObjectionStore struct {
 	all []Objection
 	// readErr says why the file could not be read. An unreadable file is never overwritten.
 	readErr error
-	dirty   bool // ObjectionStore.all has unsaved changes
+	dirty   bool // the field "all" has changes that are not on disk yet
 }
 
 const objectionsVersion = 1 // file format version

@@ -30,8 +30,8 @@ const (
 )
 
 // decideStepDown returns the next action for a leader with the given faults, and the time at which its step-down is due. That
-// time is zero while there is no reason to step down. The caller passes the time back as dueAt in the next call. A leader mutes
-// itself only once per network fault, and hasMuted says whether it has already done so.
+// time is zero while there is no reason to step down. The caller passes the time back as dueAt in the next call. hasMuted says
+// whether the leader has already stopped its heartbeats during the current network fault, which it may do only once.
 func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt, now time.Time) (action, time.Time) {
 	healthier := healthierFilter(faults.Severity())
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
@@ -40,7 +40,8 @@ func decideStepDown(faults health.Faults, poll pollResult, hasMuted bool, dueAt,
 		return actionStay, time.Time{}
 	}
 
-	// Wait for stepDownDelay, except after a clock fault: the poll has just compared all clocks, so waiting would reveal nothing.
+	// Wait for stepDownDelay, in case the other voters are about to notice the same fault. A clock fault needs no such wait,
+	// because the poll has just compared all clocks.
 	if dueAt.IsZero() {
 		dueAt = now.Add(stepDownDelay)
 	}

@@ -39,7 +39,7 @@ type EarlyElection struct {
 // A campaign is this node's attempt to win an early election.
 type campaign struct {
 	term     uint64
-	ctx      context.Context // ends when this node withdraws, or when Raft's own timeout has passed on every voter
+	ctx      context.Context // ends when this node withdraws, or once every voter has timed out on the leader
 	withdraw context.CancelFunc
 	rivals   map[raft.ServerID]*rival
 }

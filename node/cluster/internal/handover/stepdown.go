@@ -70,8 +70,8 @@ func (s *StepDownController) check() {
 
 	s.pollAndAct(term, faults)
 
-	// If this node is still the leader, no successor is taking over. In that case, a wrong clock should make writes fail at once
-	// with the clock's error, instead of waiting for a new leader.
+	// If this node still leads after pollAndAct, no successor is taking over. Record any clock fault, so that writes fail at once
+	// with that error and do not wait for a new leader.
 	if s.Raft.IsLeader() {
 		s.SetClockFault(s.Clocks.Fault())
 	}

@@ -19,7 +19,7 @@ type TransferWatchdog struct {
 	Life     *lifecycle.Lifetime
 	Raft     Raft
 
-	// Events since the last check.
+	// These flags record what has happened since the last check.
 	suspected   atomic.Bool // set by RecordPossibleHang
 	newTransfer atomic.Bool // Raft has accepted a new transfer, so the previous one is not hung
 }

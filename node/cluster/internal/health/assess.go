@@ -22,7 +22,7 @@ type CheckResult struct {
 	grade   wire.Fitness // the node's grade if the check fails
 	err     error        // nil if the check passes
 	lingers bool         // the node stays impaired for recoveryPeriod after a failure has cleared
-	backlog bool         // the result comes from Monitor.Backlog
+	backlog bool         // the check is Monitor.Backlog, which fails if entries stay unapplied
 }
 
 // Assessment is the health of a node. It has at most one fault for each ability.
@@ -47,7 +47,7 @@ func (a Assessment) PublicWarning(fault wire.HealthFault) error {
 // HasOnlyClearedFaults reports whether the node's only faults are recently cleared ones.
 func (a Assessment) HasOnlyClearedFaults() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
 
-// pastFailure is the latest failure of a check that has CheckResult.lingers set.
+// pastFailure is the latest failure of a check whose failures count for recoveryPeriod after they clear (CheckResult.lingers).
 type pastFailure struct {
 	err error
 	at  time.Time

@@ -17,7 +17,7 @@ func TestWorstFaultDeterminesHealthGrade(t *testing.T) {
 	full := CheckResult{Ability: wire.AbilityStore, grade: wire.Unable, err: errors.New("full")}
 	slow := CheckResult{Ability: wire.AbilityStore, grade: wire.Impaired, err: errors.New("slow")}
 	noKey := CheckResult{Ability: wire.AbilitySign, grade: wire.Impaired, err: errors.New("no key")}
-	storeOK := CheckResult{Ability: wire.AbilityStore, grade: wire.Unable} // this check passes, because grade applies only if err is set
+	storeOK := CheckResult{Ability: wire.AbilityStore, grade: wire.Unable} // no err, so the check passes
 	wasFull := func(ago time.Duration) map[wire.Ability]pastFailure {
 		return map[wire.Ability]pastFailure{wire.AbilityStore: {err: full.err, at: now.Add(-ago)}}
 	}

@@ -116,9 +116,9 @@ func (m *Monitor) Run() {
 		m.Storage.sample()
 		m.Replication.CheckForStall()
 
-		// While the local clock check (clock.Monitor) is warning, omit the clock fault, because that check logs its own warnings.
-		// But keep a clock fault that this loop has already logged, such as an offset from the other nodes' clocks. Omitting that
-		// fault would make the loop wrongly log a recovery.
+		// The local clock check (clock.Monitor) logs its own warnings, so this loop does not log a new clock fault while that
+		// check fails. A clock fault that this loop has already logged must stay in the list, however. If it were removed, the
+		// loop would wrongly log a recovery.
 		//
 		// Check the backlog both before and after AssessHealth, because the backlog can clear while AssessHealth runs.
 		behind := m.Backlog.Fault() != nil

@@ -8,15 +8,15 @@ import (
 	"github.com/dcann/dcann/node/cluster/internal/report"
 )
 
-// maxClockStep is how far this node's clock may be stepped before earlier reports become unusable. A stored report holds the
-// offset between the sender's clock and this node's clock. A larger step makes that offset invalid.
+// maxClockStep is how far this node's clock may be stepped before the stored reports are ignored. Each stored report holds the
+// offset between the sender's clock and this node's clock, and a larger step makes that offset wrong.
 const maxClockStep = clock.MaxOffset / 10
 
 // offsetFromMajority returns how far this node's clock is ahead of the median of all voters' clocks. The median includes this
 // node's own clock. The second result is false if less than a majority of the voters has a usable report.
 //
 // The map "reports" holds the status report that each voter last sent to this node. The argument "skew" is this node's wall clock
-// minus its monotonic clock. That difference changes only when the wall clock is set.
+// minus its monotonic clock. That difference changes only when the wall clock is set or the machine is suspended.
 func offsetFromMajority(
 	self string, voters []string, reports map[string]report.ReceivedReport, skew time.Duration, now time.Time,
 ) (ahead time.Duration, known bool) {

@@ -32,7 +32,7 @@ type StorageCheck struct {
 	wasExhausted  atomic.Bool                     // the last result of HasNoRoomForEntry
 	refusal       atomic.Pointer[snapshotRefusal] // nil unless the last offered snapshot was too large for the disk
 
-	// The previous sample. Only the Monitor's goroutine uses these fields.
+	// These fields hold the previous sample. Only the Monitor's goroutine uses them.
 	lastWrites   raftlog.DurationHistogram
 	lastProgress fsm.ProgressMarker
 }

@@ -11,8 +11,8 @@ type Stopwatch struct {
 	elapsed time.Duration
 }
 
-// UpdateElapsed returns the time since the first call of UpdateElapsed. Each interval between two calls adds at most maxIncrement to
-// that time.
+// UpdateElapsed starts the watch if it is stopped, and returns the time since the watch started. Each interval between two calls
+// adds at most maxIncrement to that time.
 func (s *Stopwatch) UpdateElapsed(now time.Time, maxIncrement time.Duration) time.Duration {
 	if s.Running() {
 		s.elapsed += min(now.Sub(s.lastLap), maxIncrement)

@@ -21,8 +21,8 @@ import (
 // need another snapshot.
 const RaftLogLimitMultiplierDuringSnapshot = 8
 
-// maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen the freelist
-// (freelist.go).
+// maxTrimBytes caps how far below its size limit the Raft log is trimmed. Trimming more would lengthen Bolt's list of free pages,
+// which Bolt writes with every append (freelist.go).
 const maxTrimBytes = 1 << 20
 
 const (

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// States are compared with the hash that a majority of the voters has, or with the leader's if there is no majority.
+// If no hash has a majority of the voters, the states are compared with the leader's hash.
 func TestStateComparisonUsesMajorityHash(t *testing.T) {
 	t.Parallel()
 	members := []raft.Server{{ID: "n1"}, {ID: "leader"}, {ID: "n3"}, {ID: "replica", Suffrage: raft.Nonvoter}}

@@ -14,7 +14,7 @@ const (
 // freelistCost accumulates the extra bytes written because of a long freelist. It is safe for concurrent use.
 type freelistCost struct {
 	mu      sync.Mutex
-	appends uint64 // the append count at the previous call
+	appends uint64 // total number of appends at the previous call of isRewriteDue
 	wasted  int64  // freelist bytes written since the list became long
 }
 

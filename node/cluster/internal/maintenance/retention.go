@@ -26,7 +26,8 @@ type RaftLogRetention struct {
 
 // A receiver is a member that is being sent a snapshot, or is catching up after one.
 type receiver struct {
-	// The field "index" is the snapshot's Raft index. If a reply is lost, the leader resends the entries from this index on.
+	// The field "index" is the snapshot's Raft index. The entries from this index on are kept, because the leader resends them if
+	// a reply is lost.
 	index   uint64
 	reached uint64 // the receiver's applied index
 	// progressAt is when the receiver last advanced, or when the transfer ended. It is zero during the transfer.

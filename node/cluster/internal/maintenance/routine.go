@@ -106,7 +106,7 @@ func (r *PeriodicTasks) flushIfDue(last flushRecord) flushRecord {
 }
 
 func (r *PeriodicTasks) newFlushRecord() flushRecord {
-	durable, _ := r.DurableIndex() // on error the index is 0, which flushIfDue cannot mistake for a new flush
+	durable, _ := r.DurableIndex() // on error the index is 0, so flushIfDue does not assume that Pebble has flushed
 	now := time.Now()
 	return flushRecord{at: now, probed: now, durable: durable, unflushed: r.Machine.UnflushedBytes()}
 }

@@ -13,7 +13,7 @@ import (
 //
 // In both cases, the remaining 1/6 is slack.
 type ScrubSchedule struct {
-	// Period is the minimum time between passes. It is also the minimum age at which Raft entries are removed.
+	// Period is the minimum time between scrub passes over the state's tables. The scrub keeps Raft entries at least this long.
 	Period time.Duration
 	// Deadline is the time within which erased data must be gone. It is at least three times Period.
 	Deadline time.Duration
@@ -21,7 +21,8 @@ type ScrubSchedule struct {
 	MaxPassPeriod time.Duration
 }
 
-// The time between passes grows by one Period for each bytesPerPeriod of state. A pass over a smaller state runs without delays.
+// The time between passes grows by one Period for each bytesPerPeriod of state. If the state is smaller than bytesPerPeriod, a
+// pass does not pause between its steps.
 const bytesPerPeriod = 256 << 20
 
 // The method tick returns how often the Scrubber looks for work.
@@ -56,8 +57,8 @@ func (s ScrubSchedule) maxHold() time.Duration { return s.Deadline / 3 * 2 }
 
 func (s ScrubSchedule) logRewriteInterval() time.Duration { return s.Period / 2 }
 
-// minSnapshotLifetime is how long a snapshot may live even past maxHold. Without this minimum, a node with an overdue erasure
-// could never use a snapshot.
+// minSnapshotLifetime is the minimum age at which a snapshot may be removed, even if an erasure has already waited for maxHold.
+// Without this minimum, a node with an overdue erasure would remove every new snapshot before it could be used.
 func (s ScrubSchedule) minSnapshotLifetime() time.Duration { return s.Deadline / 3 }
 
 // maxClockDifference is how far in the future a stored time may plausibly be, since it may come from another node's clock.

@@ -42,7 +42,7 @@ type Scrubber struct {
 	// ProgressLock serialises calls of recordProgress.
 	ProgressLock *semaphore.Weighted
 
-	logClean atomic.Uint64 // highest index that was scrubbed from the Raft log's file since this process started
+	logClean atomic.Uint64 // index up to which this process has scrubbed the Raft log's file
 
 	tablesFault, logFault lifecycle.LastError
 

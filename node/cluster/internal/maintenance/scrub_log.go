@@ -46,8 +46,8 @@ func (s *Scrubber) minAge(last *logScrub) time.Duration {
 	return min(s.logRetention()+longest, s.maxHold())
 }
 
-// scrubOldEntries removes the entries that replication no longer needs, but only if the Raft log's file holds erased data.
-// Followers keep the newer entries just as the leader does, because any voter may become the leader.
+// scrubOldEntries removes the entries that replication no longer needs, but only if the Raft log's file holds erased data. A
+// follower also keeps the newer entries, because it may become the leader and have to send them.
 func (s *Scrubber) scrubOldEntries(ctx context.Context, last *logScrub) error {
 	minAge := s.minAge(last)
 	if s.State.LastErasureIndex() <= s.logCleanIndex() {
@@ -86,11 +86,12 @@ func (s *Scrubber) lastRemovable(minAge time.Duration) (uint64, error) {
 
 	needed := s.Retention.LowestIndexNeededInCluster()
 	if s.Leader.Leading() == nil && !s.Retention.hasRecentPeerIndex() {
-		// Keep all entries. A node that has just started, or has no leader, may be unaware of a snapshot transfer.
+		// This node has just started or has no leader, so it may be unaware that a member is receiving a snapshot. Assume that
+		// every entry is needed.
 		needed = first
 	}
 
-	// Keep one entry more than followers may be missing, because Raft reads the previous entry's term before it sends an entry.
+	// Keep the newest of the old entries too. Before Raft sends an entry, it reads the term of the preceding entry.
 	keepFrom := s.lastOlderThan(minAge, first, last)
 	if needed != 0 && needed < keepFrom {
 		keepFrom = max(needed, s.lastOlderThan(s.maxHold(), first, last))

@@ -61,7 +61,8 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 		d.observed.Reset()
 		return false
 	}
-	// UpdateElapsed adds at most one interval per check, so the observed time exceeds one interval only from the third check on.
+	// The observed time is 0 at the first check, and grows by at most one interval per check. A write therefore counts as hung
+	// only from the third check on.
 	observed := d.observed.UpdateElapsed(now, d.interval())
 	return observed > d.interval() && stalled > d.timeout
 }

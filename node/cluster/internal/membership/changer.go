@@ -19,7 +19,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The values of Request.Change.
+// The values of ChangeRequest.Change.
 const (
 	ChangeJoin     = "join"
 	ChangeRemove   = "remove"

@@ -77,8 +77,8 @@ func (d *DuplicateDetector) findOriginal(name string, caller uint64) {
 		return
 	}
 	d.original[name] = original
-	// If the node has just restarted, the call came from its previous process. Marking that process as a duplicate is harmless,
-	// because it has exited.
+	// The caller may also be the node's previous process, if the node has just restarted. Marking that process as a duplicate is
+	// harmless, because it has exited.
 	if original != caller {
 		d.duplicate[name] = caller
 	}

@@ -32,7 +32,6 @@ func TestOnlyUpToDateMemberCanBePromoted(t *testing.T) {
 	}
 }
 
-// A member's promotion is blocked if it lacks a setting that the leader has, or has a fault that the leader does not.
 func TestMissingSettingOrUnsharedFaultPreventsPromotion(t *testing.T) {
 	t.Parallel()
 	var plain report.Report

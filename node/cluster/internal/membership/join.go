@@ -52,8 +52,8 @@ func (c *Changer) checkConfiguredAddress(name, address string) error {
 		name, c.Configured[i].Address, c.Name, address)
 }
 
-// checkMovable allows a member's address to change only if a majority is reachable at the old addresses. Only a leader can store
-// the new address, and no leader can be elected until the nodes reach each other.
+// checkMovable rejects a change of a member's address if there is no leader, and no majority responds at the old addresses. Only
+// a leader can store the new address, and none can be elected until the nodes reach each other.
 func (c *Changer) checkMovable(ctx context.Context, peer peerrpc.Peer) error {
 	oldAddress, known := c.Others.AddressOf(peer.Name)
 	moves := known && oldAddress != peer.Address

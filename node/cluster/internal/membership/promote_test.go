@@ -89,7 +89,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 
-		// A second promotion succeeds at once, so it cannot have reached Raft: Raft would be unable to commit it.
+		// Promoting n3 again must succeed without a call to Raft. Raft could not commit a change now, so such a call would fail.
 		if err := promoter.AddVoter("n3", "where n3 was before", 0, time.Minute).Error(); err != nil {
 			t.Errorf("second promotion of n3: %v", err)
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// awayAfter selects the event with which this node logs its removal. If the node has had no leader for this long, the event is
-// event.NodeRemovedWhileAway.
+// awayAfter determines how this node logs its removal. If the node has not heard from a leader for longer than this, it logs
+// event.NodeRemovedWhileAway instead of event.NodeRemoved.
 const awayAfter = 30 * time.Second
 
 // OwnMembership caches two facts about this node's own membership: whether the node is the only voter, and whether it was

@@ -79,9 +79,9 @@ func (s *StartupCheck) Run() (passed bool) {
 			return true
 		}
 
-		// If this node's data are older than its backups, request its demotion, but only if the voters that responded form a
-		// majority without this node. Otherwise the demotion would stay uncommitted, and would keep this node from voting even
-		// after an operator has overruled the backup check.
+		// If this node's data are older than its backups, ask the leader to demote this node. Ask only if the other voters that
+		// responded form a majority by themselves. Without that majority, the demotion could not be committed. It would still
+		// keep this node from voting, even after an operator had overruled the backup check.
 		const nobody = ""
 		if held && majorityAnswered(nobody, voters, answers) {
 			if err := s.requestAdmission(answers); err != nil {

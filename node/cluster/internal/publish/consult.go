@@ -75,9 +75,9 @@ func (c *CosignatureCollector) consult(ctx context.Context, term *lifecycle.Lead
 	return nil
 }
 
-// checkWitnessesKnown refuses to sign the first checkpoint of a log until the root zone is loaded. The root zone is the signed
-// list of all registries and their witnesses. A log may have no checkpoint because it is new, or because the node has lost its
-// disk. Only the witnesses can tell these cases apart.
+// checkWitnessesKnown returns an error if the log has no published checkpoint, and the root zone is not loaded yet. The log may
+// be new, or the node may have lost its disk. Only the witnesses can tell these cases apart, and the root zone lists the
+// witnesses.
 func (c *CosignatureCollector) checkWitnessesKnown(key string) error {
 	if c.Zone == nil || c.State.Log().CurrentPublication() != nil {
 		return nil

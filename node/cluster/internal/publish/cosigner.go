@@ -151,7 +151,8 @@ func (c *CosignatureCollector) collect(ctx context.Context, term *lifecycle.Lead
 	return cosigned, nil
 }
 
-// hasRecovered reports whether the last checkpoint lacks a cosignature quorum, but enough witnesses are working again.
+// hasRecovered reports whether the witnesses have recovered: too few of them cosigned the last checkpoint, but a quorum of them
+// is working again.
 func (c *CosignatureCollector) hasRecovered() bool {
 	return c.lacksQuorum && c.client != nil && c.client.HasWorkingQuorum()
 }
@@ -191,8 +192,8 @@ func (c *CosignatureCollector) waitContext(
 				return
 			}
 
-			// If the checkpoint is signed already, an objection ends the wait. If it is not signed yet, keep waiting: the witness
-			// may still send the conflicting checkpoint, which would prove the objection.
+			// An objection ends the wait for cosignatures. It does not end the consultation, in which the checkpoint is not
+			// signed yet: the witness may still prove its objection by sending the conflicting checkpoint.
 			signed := checkpoint.Note != ""
 			if signed && len(c.Objections.Store.BlockingObjections(checkpoint.Origin, client.Objections()...)) > 0 {
 				return

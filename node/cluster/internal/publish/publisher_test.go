@@ -82,8 +82,8 @@ func TestPublishingFailsIfKeyIsNotInPolicy(t *testing.T) {
 	n.wantSigned(false)
 }
 
-// A restore changes the log's origin, so the policy's checkpoint keys stop matching. Every voter warns about that, but none
-// becomes unhealthy.
+// A restore changes the log's origin. The checkpoint keys in the policy name the old origin, so they stop matching. Every voter
+// warns about the mismatch, but no voter becomes unhealthy.
 func TestNodeOnlyWarnsIfPolicyKeyHasWrongOrigin(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())

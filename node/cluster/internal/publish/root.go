@@ -116,7 +116,7 @@ func (r *RootHashCheck) confirm(ctx context.Context, checkpoint proof.Checkpoint
 	request := RootHashRequest{Index: index, Objections: ownObjections}
 	voters := startup.VoterNames(r.Raft.Members())
 
-	// The calls outlive this function by lateReplyTimeout.
+	// The calls are cancelled only lateReplyTimeout after this function returns.
 	callCtx, cancelCalls := context.WithCancel(r.Life.Context())
 	defer time.AfterFunc(lateReplyTimeout, cancelCalls)
 	replies := make(chan RootHashReply, len(voters))

@@ -46,7 +46,7 @@ type Sealer struct {
 	Publisher *Publisher
 
 	// Only the goroutine of Run uses these fields.
-	backfilling bool                 // the last backfill step did not finish the backfill
+	backfilling bool                 // the backfill has begun, but is not complete
 	dryRunErr   error                // the last result of dryRun's trial seal
 	loggedZone  registry.ZoneVersion // the last root zone version known to be in the log
 }
@@ -89,8 +89,8 @@ func (s *Sealer) Run() {
 // PublishAndProposeSeal publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and
 // whether a new log entry should end the sleep early.
 func (s *Sealer) PublishAndProposeSeal(ctx context.Context) (pause time.Duration, wakeOnNewEntry bool) {
-	// If the log is empty, its first entry may enable seals, so that entry must wake the Sealer. Check for an empty log before
-	// calling NextSealTime, so that an entry that arrives between the two calls is not missed.
+	// The first entry of an empty log may enable seals, so that entry must wake the Sealer. Check whether the log is empty before
+	// calling NextSealTime. In the opposite order, an entry that arrived between the two calls would be missed.
 	logEmpty := s.State.NextLogPosition() == 0
 	if _, sealsEnabled := s.State.NextSealTime(); !sealsEnabled {
 		pause = s.backfill()

@@ -2,7 +2,8 @@ package publish
 
 import "testing"
 
-// interruptingWriter lets a test change the state in the middle of a step, when the backfill checks the disk.
+// interruptingWriter lets a test change the state during PublishAndProposeSeal, at the point where the backfill checks disk
+// space.
 type interruptingWriter struct {
 	CommandProposer
 	interrupt func()

@@ -136,7 +136,7 @@ func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	return err
 }
 
-// checkSettings returns an error if this node's key or host name is not valid for signing the published log's next checkpoint.
+// checkSettings returns an error if this node's key or host name would be rejected for the next checkpoint of the published log.
 func (s *Signer) checkSettings() error {
 	published := s.State.Log().CurrentPublication()
 	if published == nil || s.Replica {

@@ -73,8 +73,8 @@ func (w *WitnessProbe) Run() {
 	})
 }
 
-// lacksSecondQuorum reports whether the published checkpoint meets the quorum in the 'witnesses' setting, but not the quorum in
-// the root zone. The argument can be nil.
+// lacksSecondQuorum reports whether the published checkpoint meets the quorum in the 'witnesses' setting (the first quorum), but
+// not the quorum in the root zone (the second). The argument can be nil.
 func (w *WitnessProbe) lacksSecondQuorum(published *state.Publication) bool {
 	if published == nil {
 		return false

@@ -85,8 +85,8 @@ func (f *FormerMemberFilter) hasRejoined(sender string, rpc raft.RPC) (rejoined 
 }
 
 // isFromLeaderSinceRecovery reports whether rpc comes from a leader that was elected after the recovery. It compares terms,
-// because the nodes that were left behind never reach the term of the recovery entry. The term is enough for a node that has just
-// joined: that node has no entry to compare yet, and no data to lose.
+// because the nodes that were left behind never reach the term of the recovery entry. Only a node that has just joined relies on
+// this weaker check. Such a node has no entry to compare yet, and no data to lose.
 func (f *FormerMemberFilter) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
 	switch request := rpc.Command.(type) {
 	case *raft.AppendEntriesRequest:

@@ -127,7 +127,7 @@ func (f *FilteringTransport) RequestPreVote(
 	return err
 }
 
-// withoutCodec unwraps a network error from the wrapper of Raft's codec, which errors.As cannot see through.
+// withoutCodec returns the network error inside an error of Raft's codec. errors.As cannot unwrap the codec's errors.
 func withoutCodec(err error) error {
 	if wrapper, ok := err.(interface{ Cause() error }); ok {
 		return cmp.Or(wrapper.Cause(), err)

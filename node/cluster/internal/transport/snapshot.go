@@ -124,7 +124,7 @@ func (f *FilteringTransport) endsTransfer(rpc raft.RPC, transfer *raft.InstallSn
 	case *raft.InstallSnapshotRequest:
 		return true // a leader has started a new transfer
 	case *raft.AppendEntriesRequest:
-		return stalled && request.Term == transfer.Term // the sender has abandoned the transfer
+		return stalled && request.Term == transfer.Term // an append in the same term means that the sender has given up
 	case *raft.RequestPreVoteRequest, *raft.RequestVoteRequest:
 		// A node that still hears from its leader would deny the vote anyway, so the transfer may continue. Nonvoters get no vote
 		// requests.
