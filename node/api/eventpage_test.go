@@ -7,8 +7,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A rendered page of events is served from the cache only for the same query, and only while rendering it again would produce the
-// same page.
+// The cache must return a page only for the same query, and only as long as rendering the page again would give the same result.
 func TestEventPageCacheNeverServesOutdatedPage(t *testing.T) {
 	t.Parallel()
 	var pages eventPages
@@ -63,7 +62,6 @@ func TestEventPageCacheNeverServesOutdatedPage(t *testing.T) {
 		t.Error("a page from before an erasure replaces a newer one")
 	}
 
-	// The cache has a bounded size.
 	for i := range uint64(3 * maxEventPages) {
 		pages.put(erased, &eventQuery{after: wire.CursorAt(1, i), limit: math.MaxInt}, fullPage)
 	}

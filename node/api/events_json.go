@@ -25,7 +25,7 @@ func (s *eventHandlers) eventsAsJSON(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	// Pass no headers, because only a stream of server-sent events uses them.
+	// The request's headers are ignored, because only server-sent events use them.
 	want, err := parseEventQuery(http.Header{}, q)
 	if err != nil {
 		return err

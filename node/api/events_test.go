@@ -23,7 +23,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// eventReader reads a stream of events line by line.
 type eventReader struct {
 	t      testing.TB
 	lines  chan string
@@ -70,7 +69,7 @@ func (f *fixture) followEvents(path string, header ...string) *eventReader {
 	return w
 }
 
-// next returns the next line for which ok is true.
+// next skips lines until the predicate matches one, and returns that line.
 func (w *eventReader) next(ok func(string) bool) string {
 	w.t.Helper()
 	deadline := time.After(patience)
@@ -180,7 +179,6 @@ func TestEventStreamDeliversChangesInOrder(t *testing.T) {
 			t.Errorf("read in pages: got %d events, want at least %d, up to the last one", len(paged), len(want))
 		}
 
-		// Malformed parameters are refused.
 		for _, q := range []string{"after=x", "after=-1", "limit=0", "follow=maybe", "follow=", "seals=", "seals=1", "hello=1"} {
 			f.get(wire.PathEvents+"?"+q).problem(t, registry.Invalid)
 		}
@@ -189,7 +187,7 @@ func TestEventStreamDeliversChangesInOrder(t *testing.T) {
 }
 
 // A cursor may be past the end of this node's log. If the node is merely lagging, it catches up and accepts the cursor. If no
-// node has reached that position, the cursor is from another history, and is rejected.
+// node has reached that position, the cursor cannot come from this log, and is rejected.
 func TestFutureCursorIsRejectedUnlessNodeLags(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -281,7 +279,6 @@ func TestLiveEventStreamSendsHeartbeatsAndNewEvents(t *testing.T) {
 
 		limited.drain()
 
-		// A server that shuts down ends its streams.
 		f.Close()
 		w.drain()
 		s.drain()

@@ -38,11 +38,11 @@ func (s *localState) ReadBarrier(ctx context.Context, f lookup.RequiredFreshness
 	return s.AsOf(), nil
 }
 
-// bounded returns the freshness headers for a bounded read, or rejects the read.
+// bounded returns the freshness headers for a bounded read, which allows data up to wire.MaxStaleness old. It returns an error if
+// this node's data may be older.
 //
-// The data's age is read twice: first by CheckStalenessWithinLimit, and then for the header. Between the two readings, the clock
-// may jump or the process may be paused. The second reading is therefore checked too, so that the header never shows an age above
-// the bound.
+// The data's age is read twice: by CheckStalenessWithinLimit, and again for the header. The clock may jump or the process may be
+// paused in between. The second reading is therefore checked too, so that the header never shows an age above the limit.
 func (s *localState) bounded() (lookup.FreshnessHeaders, error) {
 	if err := s.cluster.CheckStalenessWithinLimit(); err != nil {
 		return lookup.FreshnessHeaders{}, err
@@ -66,15 +66,16 @@ func (s *localState) linearizable(ctx context.Context) (lookup.FreshnessHeaders,
 	return lookup.FreshnessHeaders{Index: s.indexValue(), Staleness: lookup.StalenessHeaderValue(0, true), Sealed: s.sealedValue()}, nil
 }
 
-// justStarted reports whether this node has not heard from a leader since it started. The first contact usually takes less than a
-// second. Until then, the node serves a bounded read as a linearizable read instead of refusing it.
+// justStarted reports whether this node is still waiting for its first contact with a leader, which usually takes less than a
+// second. During that time, the node serves a bounded read as a linearizable read instead of refusing it.
 func (s *localState) justStarted() bool {
 	_, heard := s.cluster.Staleness()
 	return !heard
 }
 
-// waitIndex waits until this node has applied min_index. It fails early if the node is too stale for a bounded read. ReadBarrier
-// checks the staleness again afterwards, because this node may lose its leader during the wait.
+// waitIndex waits until this node has applied the Raft index that the client gave as min_index. For a bounded read, it fails
+// without waiting if the node is too stale. ReadBarrier checks the staleness again, because the node may lose its leader during
+// the wait.
 func (s *localState) waitIndex(ctx context.Context, f lookup.RequiredFreshness) error {
 	check := func() error { return validateMinIndex(s.state.Timelines(), f.MinIndex) }
 	if err := s.checkCaughtUp(ctx, check); err != nil {

@@ -113,8 +113,8 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	return f
 }
 
-// steadyClocks simulates a machine whose wall clock is never adjusted. clock.Machine is not used, because in virtual time its
-// wall clock would run ahead of the time since boot.
+// steadyClocks simulates a machine whose wall clock is never adjusted. clock.Machine would not work in virtual time: its wall
+// clock would follow virtual time, but its uptime would not.
 type steadyClocks struct{}
 
 func (steadyClocks) Now() time.Time           { return time.Now() }
@@ -208,7 +208,7 @@ func (f *fixture) do(method, path string, body []byte, header ...string) answer 
 	return a
 }
 
-// headerOf makes a header of alternating names and values.
+// headerOf builds an http.Header from alternating names and values.
 func headerOf(pairs []string) http.Header {
 	h := make(http.Header)
 	for i := 0; i < len(pairs); i += 2 {

@@ -55,9 +55,8 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 	return after, limit, err
 }
 
-// renderHistory writes a wire.History with the operations whose sequence number is greater than the "after" argument. If that
-// argument is nil, all operations are included. The method reads p.NextRenderStepSize() operations at a time, until the page is
-// full.
+// renderHistory writes a wire.History with the operations whose sequence number is greater than *after, or with all operations if
+// that pointer is nil. It reads p.NextRenderStepSize() operations at a time, until the page is full.
 func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.ThrottledPage, id registry.ID, after *uint64) error {
 	p.Body = append(p.Body, `{"operations":[`...)
 	more := true

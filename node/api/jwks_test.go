@@ -43,8 +43,8 @@ func wantKeys(t *testing.T, a answer, owner registry.ID, keys ...registry.Key) {
 	}
 }
 
-// A JWK Set has a passport's grant keys or an organisation's signing keys, except for retired ones. A deactivated record's set is
-// empty. A node and a resolver must agree.
+// A passport's JWK Set lists its grant keys, and an organisation's lists its signing keys. Retired keys are omitted, and a
+// deactivated record's set is empty. A node and a resolver must return the same keys.
 func TestJWKSetContainsOnlyActiveSigningKeys(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -153,7 +153,7 @@ func TestCreationLimitAppliesOnlyToSuccessfulCreations(t *testing.T) {
 			t.Errorf("over the limit: got %+v, want creationsPerHour named, and a RetryAfter of at least 60", p)
 		}
 
-		// Once the limit is reached, everything but a valid new creation still gets its usual response.
+		// Once the limit is reached, only a valid new creation gets 429. Every other request gets its usual response.
 		send(knownCreate).want(t, 200)
 		send(draft(backdate)).problem(t, registry.Invalid)
 		first.update(nil) // updates are not limited
@@ -182,8 +182,8 @@ func TestCreationLimitIsEnforcedDespiteClockSkew(t *testing.T) {
 
 		f.passport() // uses up the limit
 
-		// skew is the clock difference that the policy tolerates in iat. maxClockSkew is the extra margin for differences between
-		// the nodes' clocks.
+		// The policy allows iat to differ from the leader's clock by up to "skew". The node adds maxClockSkew to that range,
+		// because its own clock may differ from the leader's.
 		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
 		for _, tt := range []struct {
 			what   string

@@ -76,8 +76,8 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	}
 }
 
-// submitSigned submits a signed object that comes without a bundle. Submission.Type is the media type that the HTTP request must
-// have. Submission.Typ is the "typ" in the object's JWS header, and selects the command for the state machine.
+// submitSigned submits a signed object that comes without a bundle. The HTTP request must have the media type how.Type. The
+// similarly named how.Typ is the "typ" in the object's JWS header, and selects the command for the state machine.
 func (s *writeHandlers) submitSigned(c *echo.Context, how wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
 	if err != nil {
@@ -109,8 +109,8 @@ var withBundle = map[string]state.CommandType{
 	wire.PathDepartures: state.DepartureCommand,
 }
 
-// submitWithBundle submits a statement that comes with a bundle. Each KiB of the body counts as one request towards the client's
-// rate limit, because a KiB contains about one signature to verify. Only a few long bundles are verified at a time.
+// submitWithBundle submits a statement that comes with a bundle. A bundle has about one signature to verify per KiB, so each KiB
+// of the body counts as one request towards the client's rate limit. Only a few long bundles are verified at a time.
 func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Reservation{Budget: s.Limits.Memory, From: s.Limits.Identify(c.Request())}
 	defer memory.Release()
@@ -134,8 +134,7 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 }
 
 // The method parse decodes a signed object and verifies its signature. At most one call per CPU runs at a time. A bad signature
-// is recorded in the object and causes no error here, because other errors take precedence. Cluster.Submit rejects the object
-// later.
+// is only recorded in the object, because other errors must be reported first. Cluster.Submit rejects the object later.
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	if s.config.ExpectWrite != nil {
 		parsed := s.config.ExpectWrite()
@@ -195,7 +194,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, l
 	case earlier != nil: // a duplicate gets the result of the first submission
 		return *earlier, earlier.Err
 	case err == nil || passes(now.Add(-maxClockSkew)) || passes(now.Add(maxClockSkew)):
-		// The operation is valid for a plausible leader clock. It might succeed, so it gets limitErr below.
+		// The leader may accept the operation if its clock is within maxClockSkew of this node's. Return limitErr below.
 	case passes(signedAt):
 		// Only the signing time is wrong, and it is so far off that the leader is certain to reject the operation. Submitting the
 		// operation is therefore safe, and the client gets the leader's own error.

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config.ExpectWrite announces a write to the cluster. The announcement must end once the write is parsed, even if parsing fails.
-// An announcement that never ended would delay all later Raft batches.
+// The API calls Config.ExpectWrite before it parses a write, so that the leader can delay its next Raft batch for that write.
+// This announcement must end after parsing, even if parsing fails. Otherwise all later batches would be delayed.
 func TestPendingWriteAnnouncementEndsAfterParsing(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -38,7 +38,7 @@ func linesInFlight(memoryBytes int64) int64 {
 	return max(lines, maxLinesPerBatch)
 }
 
-// A batch's results stay in memory until the response is written. Each result is charged resultBytes against the memory budget.
+// A batch's results stay in memory until the response is written. Each result counts as resultBytes towards the memory budget.
 // Memory is reserved for resultStep results at a time.
 const (
 	resultBytes = 1 << 10
@@ -124,8 +124,8 @@ func highestCursor(items []*batchItem) (index wire.Cursor) {
 	return index
 }
 
-// submitLines reads and submits all lines, and returns when every line has a result. An error means that the body as a whole is
-// bad. The lines before the error have been submitted by then, and are safe to send again.
+// submitLines reads and submits all lines, and returns when every line has a result. It returns an error only for a problem with
+// the whole body. The lines before that problem have already been submitted, and the client can safely send them again.
 func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
@@ -196,7 +196,7 @@ func batchLine(text []byte) ([]byte, error) {
 // parseLine parses a line's operation, and returns the preceding line for the same identifier, or nil.
 func (s *writeHandlers) parseLine(raw []byte, place placeLine) (op *registry.Operation, previous *batchItem, _ error) {
 	var id registry.ID
-	// Call the function "place" even after a panic, because later lines wait for this call.
+	// Record the line's identifier even after a panic, because later lines are blocked until it is recorded.
 	defer func() { previous = place(id) }()
 
 	object, err := s.parse(state.OperationCommand, raw)

@@ -39,8 +39,8 @@ func (s recordHandlers) organisations(c *echo.Context) error {
 }
 
 // renderOrganisations writes a wire.OrganisationPage. It searches for p.NextRenderStepSize() results at a time. It stops when the
-// page is full, the list ends, or maxExamined organisations have been examined. The examined organisations count towards the
-// client's rate limit, because even a search with few results can be expensive.
+// page is full, the list ends, or maxExamined organisations have been examined. The client's rate limit is charged for the
+// organisations examined, because even a search with few results can be expensive.
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.ThrottledPage, want state.OrganisationQuery) error {
 	p.Body = append(p.Body, `{"organisations":[`...)
 	now := s.Now()
@@ -55,7 +55,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Throt
 			return err
 		}
 		if len(views) < want.Limit {
-			examined += state.MaxOrganisationsScanned // a short result may mean a full scan, so charge for a full scan
+			examined += state.MaxOrganisationsScanned // the search may have hit its scan limit, so assume that it did
 		} else {
 			examined += len(views)
 		}

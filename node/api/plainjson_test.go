@@ -120,8 +120,8 @@ func TestJSONEventPagesMatchNDJSONStream(t *testing.T) {
 	})
 }
 
-// A restored registry's log has the prefix COUNTRY/TIMELINE. A generated client sends that prefix as one path segment, with the
-// slash percent-encoded.
+// After a restore, the registry's log is served under the path prefix COUNTRY/TIMELINE. A client generated from openapi.yaml
+// sends that prefix as one path segment, with the slash percent-encoded.
 func TestLogPrefixCanContainEncodedSlash(t *testing.T) {
 	t.Parallel()
 	router := echo.New()

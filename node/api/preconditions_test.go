@@ -180,7 +180,7 @@ func TestHEADOnEventStreamReturnsHeadersAtOnce(t *testing.T) {
 	})
 }
 
-// TestStatus415IncludesSupportedMediaType checks that 415 names what is supported (RFC 9110, section 15.5.16).
+// A 415 response must name the supported media type or content coding (RFC 9110, section 15.5.16).
 func TestStatus415IncludesSupportedMediaType(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

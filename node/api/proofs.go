@@ -28,9 +28,9 @@ import (
 // entries). A client that wants just one record can request a bundle. A bundle holds the record's entries, with Merkle proofs up
 // to a checkpoint.
 
-// The Cache-Control values for tiles. A full tile never changes within one log, so it gets the long lifetime. A partial tile gets
-// the short lifetime, because it is soon superseded. A tile whose URL does not identify the log also gets the short lifetime,
-// because a restore changes that URL's content.
+// The Cache-Control values for tiles. A full tile never changes within one log, so it is cached for a long time. A partial tile
+// is soon superseded, so it is cached briefly. A full tile is also cached briefly if its URL names neither a log prefix nor a
+// timeline, because a restore would change the content at that URL.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
@@ -49,7 +49,7 @@ func logPrefix(c *echo.Context) string {
 	if strings.HasPrefix(c.Path(), "/:country/:epoch") {
 		return "/" + c.Param("country") + "/" + c.Param("epoch")
 	}
-	// A generated client passes both segments of "fr/1795000000000" as one parameter, and so encodes the slash.
+	// A client generated from openapi.yaml passes "fr/1795000000000" as one parameter, and so percent-encodes the slash.
 	return "/" + encodedSlashes.Replace(c.Param("country"))
 }
 
@@ -219,16 +219,15 @@ func (s proofHandlers) subjectBundle(c *echo.Context) error {
 		return err
 	}
 
-	// With sealed=true, wait until the whole log is published, and not just the subject's entries. There are two reasons. The
-	// subject's hash does not identify those entries, and the length of the wait would reveal when a private strand changes.
+	// With sealed=true, wait until the whole log is published. Waiting only for the subject's entries is not an option: its hash
+	// does not identify those entries, and the length of the wait would reveal when a private strand changes.
 	needed := func() (uint64, error) { return s.state.NextLogPosition(), nil }
 	return s.bundle(c, q, fresh, needed, func(ctx context.Context, _ func() error) (*proof.Bundle, error) {
 		return s.state.Log().BuildSubjectBundle(ctx, merkle.Key(key))
 	})
 }
 
-// A prover builds a bundle. It calls the function "step" for each entry that it reads, and stops if that function returns an
-// error.
+// A prover builds a bundle. It calls step() for each entry that it reads, and stops if step() returns an error.
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
 // The method bundle builds a bundle with the given prover, and sends it. Most bundles are short, and are built at once. If a

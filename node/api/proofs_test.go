@@ -55,8 +55,7 @@ func newSigningFixture(t testing.TB) *fixture {
 	return newFixture(t, fixtureOptions{signer: testkit.Key(), api: func(c *Config) { c.PublishWait = patience }})
 }
 
-// A bundle is a record with the proofs that it is in the registry's log. Each kind of bundle must verify against the
-// registry's checkpoint key.
+// Each kind of bundle must verify against the registry's checkpoint key.
 func TestEachKindOfBundleVerifies(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 )
 
 // A generator builds the requests of TestAPIMatchesOpenAPIForRandomRequests. It uses the identifiers of existing records, so that
-// many requests succeed. The registry holds records in every state.
+// many requests succeed.
 type generator struct {
 	f        *fixture
 	contract *contract
@@ -28,10 +28,10 @@ type generator struct {
 	strand   registry.Digest  // the holder's strand at the provider
 	known    map[string][]any // valid values, by schema or parameter name
 	accepts  []string
-	tags     *jsonschema.Schema // the schema of If-None-Match
+	tags     *jsonschema.Schema // the schema of the ETag list in If-None-Match
 }
 
-// noWaitCluster is a cluster that refuses to wait for an index.
+// noWaitCluster is a Cluster whose AwaitAppliedIndex fails at once instead of waiting.
 type noWaitCluster struct{ Cluster }
 
 func (c noWaitCluster) AwaitAppliedIndex(_ context.Context, index uint64) error {
@@ -131,8 +131,8 @@ func (g *generator) collectKnownValues() {
 	}
 }
 
-// The "signed" method returns a random JWS of the type that the schema s describes. The payload is one of three kinds: valid,
-// generated from the schema, or mutated. The JWS may also be truncated.
+// The "signed" method returns a random JWS of the type that the schema s describes. Its payload is valid, generated from the
+// schema, or mutated. The JWS may also be truncated.
 func (g *generator) signed(rng *rand.Rand, s *jsonschema.Schema) string {
 	s = s.Then.Ref
 	header := s.ContentSchema.PrefixItems[0]

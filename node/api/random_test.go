@@ -20,14 +20,14 @@ import (
 var randomSeed = flag.Uint64("seed", 1, "make the random requests of this seed")
 
 // TestAPIMatchesOpenAPIForRandomRequests generates valid and invalid requests from openapi.yaml, and checks the responses against
-// that file. The server must reject every request that the file forbids, and must not reject an allowed request as malformed. The
-// test continues until each operation has succeeded once.
+// that file. The server must reject every request that the file forbids, and must not reject an allowed request as malformed. In
+// this file, an "operation" is an OpenAPI operation: a method on a path.
 func TestAPIMatchesOpenAPIForRandomRequests(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) { requestAtRandom(t, 500) })
 }
 
-// requestAtRandom sends atLeast requests, and then more until each operation has succeeded once. It gives up after
+// requestAtRandom sends atLeast random requests, and continues until each OpenAPI operation has succeeded once. It gives up after
 // 50,000 requests or five failures.
 func requestAtRandom(t *testing.T, atLeast uint64) {
 	c := mustLoadContract(t)
@@ -177,8 +177,8 @@ func (r *request) violation(c *contract) error {
 	return nil
 }
 
-// bodyViolation returns an error if the request body violates openapi.yaml. The argument "options" holds the options that the
-// URL's query already sets. The body must not repeat them.
+// bodyViolation returns an error if the request body violates openapi.yaml. It is also a violation if the body repeats one of the
+// given options, which the URL's query already sets.
 func (r *request) bodyViolation(options map[string]any) error {
 	if r.op.bodyOptional && len(r.body) == 0 {
 		return nil

@@ -93,7 +93,7 @@ func (g *generator) mutate(rng *rand.Rand, v any) any {
 
 // value returns a random value that matches the schema s. If g.known has values for s, it usually picks one of them.
 func (g *generator) value(rng *rand.Rand, s *jsonschema.Schema) any {
-	// Follow the references, and prefer a known value for any schema name on the way.
+	// Follow the chain of $ref links. If g.known has values for a schema in that chain, usually return one of them.
 	for {
 		location := strings.TrimSuffix(s.Location, "/schema")
 		name := location[strings.LastIndexByte(location, '/')+1:]
@@ -163,7 +163,7 @@ func valueOr(n *int, other int) int {
 	return *n
 }
 
-// bound returns n, which is a schema's minimum or maximum. If n is nil, it returns the argument "other".
+// bound converts n, a schema's minimum or maximum, to an int64. If the schema has no such bound, it returns the second argument.
 func bound(n *big.Rat, other int64) int64 {
 	if n == nil {
 		return other

@@ -15,7 +15,7 @@ import (
 // nodeRecords is the lookup.RecordSource of a node.
 type nodeRecords struct{ *localState }
 
-// TryBarrier implements lookup.RecordSource.
+// TryBarrier implements lookup.RecordSource. It reports whether this node can serve a bounded read without waiting.
 func (o nodeRecords) TryBarrier() (lookup.FreshnessHeaders, bool) {
 	at, err := o.bounded()
 	return at, err == nil
@@ -28,9 +28,9 @@ func (o nodeRecords) View(_ *http.Request, want lookup.Query) (*view.Record, err
 		return v, err
 	}
 
-	// A DID document omits stolen keys. Finding them needs the keyring (the history of the organisation's keys), which is
-	// expensive to read. The head version lists a stolen key only as retired, so a head version without retired keys needs no
-	// keyring.
+	// A DID document omits stolen keys. Only the keyring (the history of the organisation's keys) shows which keys were stolen,
+	// and it is expensive to read. In the head version, a stolen key is always marked as retired. So if that version was
+	// requested and has no retired keys, the keyring is not needed.
 	hasRetired := slices.ContainsFunc(v.Keys, func(k registry.Key) bool { return k.Retired != nil })
 	if v.Version == v.Head && !hasRetired {
 		return v, nil
@@ -57,7 +57,7 @@ func (o nodeRecords) version(want lookup.Query) (*view.Record, error) {
 	return o.state.Record(want.ID)
 }
 
-// Current implements lookup.RecordSource.
+// Current implements lookup.RecordSource. It reports whether a cached response with this stamp is still valid.
 func (o nodeRecords) Current(stamp *view.ChangeStamp, _ *view.Proof) bool {
 	return o.state.IsStampCurrent(*stamp)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Generated clients encode the colons of a path parameter.
+// Clients generated from openapi.yaml percent-encode the colons of an identifier in the path.
 func TestPercentEncodedIdentifierIsDecoded(t *testing.T) {
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

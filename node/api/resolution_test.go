@@ -317,7 +317,8 @@ func TestVersionCanBeSelectedByIDOrTime(t *testing.T) {
 			t.Errorf("last version: got %+v, want the head, with an update time and no next version", m)
 		}
 
-		// versionTime is in whole seconds. If both operations fall into one second, the creation time selects the head.
+		// versionTime has a resolution of one second. If the update happened in the same second as the creation, a query for the
+		// creation time returns the head.
 		future := time.Now().Add(time.Hour).UTC().Format(wire.SecondsLayout)
 		if m := decodeResolution(t, f.get(path+"?versionTime="+future).want(t, 200)).DocumentMetadata; m.VersionID != holder.head {
 			t.Errorf("version in an hour: got %+v, want the head", m)
@@ -485,7 +486,7 @@ func TestDIDURLCanSelectServiceOrFragment(t *testing.T) {
 		}
 		expectResolutionError(t, f.get(path+"%23grant-1", "Accept", wire.TypeResolution), wire.RepresentationNotSupported)
 
-		// A strand whose endpoint is withheld is not a service.
+		// While the provider is suspended, the strand has no endpoint, so the document has no service for it.
 		provider.accredit(registry.OrgSuspended)
 		expectResolutionError(t, f.get(path+"?service=strand-1"), wire.DIDNotFound)
 		expectResolutionError(t, f.get(path+"%23strand-1"), wire.DIDNotFound)

@@ -87,7 +87,7 @@ func TestLinearizableLookupThroughResolverIsCurrent(t *testing.T) {
 			t.Errorf("the batch has %d records and %d grant keys, want 40 and 20", rows, keys)
 		}
 
-		// The passport moves abroad, and its provider stays.
+		// The passport moves abroad, while its provider stays in the home country.
 		time.Sleep(time.Second)
 		vault.accredit(registry.OrgActive)
 		b.move(t, alice, strands[0])
@@ -123,8 +123,8 @@ func TestUnchangedRecordResolvesWhileCheckpointIsDelayed(t *testing.T) {
 			})
 		}
 
-		// The following lookups must not queue behind the fetches that wait for a checkpoint. When those fetches fail, they must
-		// not trip the circuit breaker, so the lookups must keep succeeding.
+		// The fetches above are waiting for a checkpoint, and will fail. The lookups below need no new checkpoint. They must not
+		// queue behind those fetches, and must keep succeeding: the failures must not trip the resolver's circuit breaker.
 		for _, holder := range changed[:15] {
 			time.Sleep(time.Second)
 			began := time.Now()

@@ -502,7 +502,7 @@ func TestCacheMissesAreRateLimitedPerIdentifier(t *testing.T) {
 		b.askResolver(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
 		b.askResolver(t, wire.RecordPath(vault.id)+"?consistency=linearizable").want(t, http.StatusOK)
 
-		// The same limit applies to API.FindRecord, which a program calls to serve its own additional routes.
+		// API.FindRecord has the same limit. Programs that add their own routes to a resolver call that method.
 		const fresh = true
 		request := httptest.NewRequest(http.MethodGet, "/keyring", nil)
 		var err error
@@ -589,8 +589,8 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 	})
 }
 
-// If a deactivated record has no "finalAt", a company treats the deactivation as final, and deletes data. The resolver may
-// therefore remove "finalAt" only when it has a newer proof. It is not enough that the resolver's own clock has passed "finalAt".
+// "finalAt" says when a deactivation can no longer be undone. Without it, a company treats the deactivation as final, and deletes
+// data. The resolver must therefore keep "finalAt" until it has a newer proof, even if its own clock has passed that time.
 func TestDeactivationIsNotFinalWithoutNewerProof(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

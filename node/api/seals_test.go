@@ -116,8 +116,7 @@ func TestEventStreamOmitsSealsByDefault(t *testing.T) {
 	})
 }
 
-// TestEventStreamDoesNotRereadOmittedSeals checks that a stream does not reread the seals that it has skipped, and that it keeps
-// sending heartbeats while only seals are written.
+// A stream must not reread the seals that it has skipped, and must keep sending heartbeats while only seals are written.
 func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -130,7 +129,8 @@ func TestEventStreamDoesNotRereadOmittedSeals(t *testing.T) {
 		d.create(t)
 		w.event()
 
-		// The key of the cached page reveals the cursor from which the stream continued.
+		// Pages are cached by their starting cursor. A page that starts after the last seal shows that the stream continued
+		// there.
 		if f.Server.events.cachedPage(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}

@@ -17,8 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// noPrivateReads is a transport that fails private reads. Its value is the error's kind. If the value is empty, the transport
-// forwards the reads.
+// noPrivateReads is an HTTP transport that fails private reads with this kind of error. If the kind is empty, they succeed.
 type noPrivateReads registry.Kind
 
 func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {

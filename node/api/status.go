@@ -72,7 +72,7 @@ func (s statusHandlers) registry(c *echo.Context) error {
 	})
 }
 
-// restorePending returns the result of Config.RestorePending, or nil if it is unknown.
+// restorePending returns the result of Config.RestorePending, or nil if that function is unset or fails.
 func (s statusHandlers) restorePending() *bool {
 	if s.config.RestorePending == nil {
 		return nil

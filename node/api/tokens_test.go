@@ -35,8 +35,7 @@ func takeAllTokens(tokens chan struct{}) (free func()) {
 	}
 }
 
-// TestCPUHeavyRequestsHaveConcurrencyLimit checks that a CPU-heavy request waits for a token of its semaphore, and that ordinary
-// lookups succeed meanwhile.
+// A CPU-heavy request must wait for a token of its semaphore. Ordinary lookups must succeed meanwhile.
 func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -110,8 +109,7 @@ func TestCPUHeavyRequestsHaveConcurrencyLimit(t *testing.T) {
 	})
 }
 
-// TestOperationBatchLimitsLinesInFlight checks that a long batch has at most maxLinesPerBatch lines in flight, so that other
-// batches can still get lineTokens.
+// A long batch may have at most maxLinesPerBatch lines in flight, so that other batches can still get lineTokens.
 func TestOperationBatchLimitsLinesInFlight(t *testing.T) {
 	t.Parallel()
 	key := testkit.Key()

@@ -9,9 +9,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The method withholds reports whether searches omit an organisation that Config.Withhold lists. Lookups and bundles must still
-// return its record. If those requests failed, a resolver would assume an outage, and would keep serving the copy that it cached
-// before the organisation was suspended.
+// The method withholds reports whether searches must omit v: it is listed in Config.Withhold, and is a suspended or revoked
+// organisation. Lookups and bundles must still return its record. If they failed, a resolver would assume an outage, and would
+// keep serving the copy that it cached before the organisation was suspended.
 func (s *localState) withholds(v *view.Record) bool {
 	if v.Organisation == nil || !wire.MayWithhold(v.Organisation.OrgStatus) {
 		return false
@@ -19,7 +19,7 @@ func (s *localState) withholds(v *view.Record) bool {
 	return slices.ContainsFunc(s.config.Withhold, func(w wire.Withholding) bool { return w.ID == v.ID })
 }
 
-// withheld returns the entries of Config.Withhold that are in effect.
+// withheld returns the entries of Config.Withhold whose organisations searches currently omit.
 func (s *localState) withheld() (all []wire.Withholding, _ error) {
 	for _, w := range s.config.Withhold {
 		v, err := s.state.Record(w.ID)
@@ -36,6 +36,5 @@ func (s *localState) withheld() (all []wire.Withholding, _ error) {
 	return all, nil
 }
 
-// WithheldOrganisations returns the entries of Config.Withhold that are in effect, that is, the organisations that searches
-// currently omit.
+// WithheldOrganisations returns the entries of Config.Withhold whose organisations searches currently omit.
 func (s *Server) WithheldOrganisations() ([]wire.Withholding, error) { return s.writes.withheld() }

@@ -316,7 +316,6 @@ func TestEachConsistencyLevelIsEnforced(t *testing.T) {
 			f.get(withQuery(path, "consistency=stale&min_index=999999999")).want(t, 200)
 		}
 
-		// Malformed parameters are refused.
 		f.get(withQuery(paths[0], "consistency=soon")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "consistency=stale&consistency=stale")).problem(t, registry.Invalid)
 		f.get(withQuery(paths[0], "min_index=x")).problem(t, registry.Invalid)
@@ -348,8 +347,7 @@ func TestEachConsistencyLevelIsEnforced(t *testing.T) {
 	})
 }
 
-// TestInternalErrorIsHiddenFromClient checks that the cause of an internal error appears only in the server log, with the request
-// ID.
+// The cause of an internal error must appear only in the server log, together with the request ID.
 func TestInternalErrorIsHiddenFromClient(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -444,8 +442,7 @@ func (f *fixture) breakState() {
 	f.writes.state = closed
 }
 
-// TestResolutionFailureIsLogged checks that DID Resolution returns only a code for an internal error, and that the server log has
-// the cause.
+// For an internal error, DID Resolution must return only an error code. The cause must appear in the server log.
 func TestResolutionFailureIsLogged(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

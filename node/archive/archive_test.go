@@ -139,7 +139,6 @@ func TestArchivedFilesAreReceivedUnchanged(t *testing.T) {
 	}
 }
 
-// Readers of one SourceDir are independent: each returns the whole archive.
 func TestSourceReadersAreIndependent(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

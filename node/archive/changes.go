@@ -45,7 +45,7 @@ type ChangeFileHeader struct {
 	StateHash string    `json:"stateHash"` // the state hash at Index, in hexadecimal
 	Created   time.Time `json:"created"`
 
-	// Stale is false only if the node confirmed that it had applied every acknowledged write.
+	// Stale is true if the node could not confirm that it had applied every acknowledged write.
 	Stale bool `json:"stale,omitzero"`
 }
 

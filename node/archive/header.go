@@ -54,9 +54,9 @@ type Header struct {
 	ConfigurationIndex uint64    `json:"configurationIndex"`
 	Created            time.Time `json:"created"` // UTC
 
-	// AsOf says how recent the archive is. It is nil if the node confirmed that its state was up to date. Otherwise the archive
-	// holds every write that was acknowledged before AsOf (UTC), and may lack later ones. A pointer to the zero time means that
-	// the age is not known: see unknownAge.
+	// AsOf is set only on a stale archive, whose node could not confirm that it was up to date. Such an archive holds every write
+	// that was acknowledged before AsOf (UTC), and may lack later ones. If even that time is unknown, AsOf points to the zero
+	// time (see unknownAge).
 	AsOf *time.Time `json:"asOf,omitzero"`
 
 	// Published is the last signed checkpoint (name, size and root hash) of the registry's transparency log. It is empty
@@ -250,8 +250,8 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// intactError reports a file that is undamaged, but is from a newer release or has the wrong type. The error's message does not
-// say "damaged". It still unwraps to a *DamagedError, as all errors for unreadable streams do.
+// intactError reports a file that is undamaged but unusable: it is from a newer release, or is a change file where an archive was
+// expected. Its message does not say "damaged". It still unwraps to a *DamagedError, like every error for an unreadable stream.
 type intactError struct{ cause *DamagedError }
 
 func (e intactError) Error() string { return e.cause.Detail }

@@ -249,7 +249,6 @@ func TestAbortedOrFailedReceiverLeavesNoFiles(t *testing.T) {
 	mustNotExist(t, fs, "to")
 }
 
-// If the reader fails, Receive returns its error and leaves no files.
 func TestReceiveLeavesNoFilesAfterReadError(t *testing.T) {
 	t.Parallel()
 	b := archiveOf(t, sampleFiles())

@@ -45,8 +45,8 @@ func Receive(fs vfs.FS, r io.Reader, targetDir string, limit ReceiveLimits, prog
 	return rec.Finish()
 }
 
-// Receiver is the push form of Receive: the caller writes the archive to it, and then calls Finish or Abort. It is not safe for
-// concurrent use.
+// Receiver does the same as Receive, but as an io.Writer: the caller writes the archive to it, and then calls Finish or Abort. It
+// is not safe for concurrent use.
 //
 // A Receiver is a state machine. At any time it either copies the content of a file to disk, or collects a field: the prefix, the
 // header or a checksum. When a field is complete, the field's handler sets up the next step.
@@ -71,8 +71,8 @@ type Receiver struct {
 	index       int       // index of the current file in header.Files
 	file        vfs.File  // the current file, or nil
 	left        int64     // bytes of the current file still to come
-	archiveHash hash.Hash // of the whole stream
-	fileHash    hash.Hash // of the current file
+	archiveHash hash.Hash // hash of the whole stream so far
+	fileHash    hash.Hash // hash of the current file so far
 
 	// scratch holds a copy of the bytes to write. The copy is needed because vfs.File.Write may modify its argument. Receiver is
 	// an io.Writer, and so must not modify its caller's bytes.

@@ -82,7 +82,7 @@ type reader struct {
 	file        vfs.File  // the current file, or nil if it is not open yet
 	left        int64     // bytes of the current file still to read
 	archiveHash hash.Hash // hash of the whole stream so far, including the bytes in "pending"
-	fileHash    hash.Hash // of the current file
+	fileHash    hash.Hash // hash of the current file so far
 	ended       bool      // the final checksum has been queued in "pending"
 	err         error
 }

@@ -45,10 +45,9 @@ func (f *File) loadBounds() error {
 	return nil
 }
 
-// checkEnds checks that the first and the last entry are stored under their own indexes. Corruption of any other key breaks the
-// key order, and checkPages detects that. But the first key can decrease, and the last key can increase, without breaking the
-// order. checkEnds does not check the content of these two entries, because the node may never need them. GetLog checks an
-// entry's content when it reads the entry.
+// checkEnds checks that the keys of the first and the last entry match the indexes in those entries. checkPages detects a corrupt
+// key only if it breaks the key order, and so misses a first key that has decreased or a last key that has increased. checkEnds
+// does not verify the content of the two entries, because the node may never need them. GetLog does that when it reads an entry.
 func (f *File) checkEnds() error {
 	b := f.bounds.Load()
 	for _, index := range []uint64{b.first, b.last} {

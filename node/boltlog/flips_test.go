@@ -156,8 +156,8 @@ func TestBitFlipIsDetectedOrHarmless(t *testing.T) {
 	flipBits(t, 5)
 }
 
-// flipBits flips one bit at a time, in the first bytes of every page and in a sample of other non-zero bytes. A larger oneIn
-// makes the sample smaller.
+// flipBits tests copies of a log that each have one flipped bit. It tries one in oneIn of the first bytes of each page, and
+// 400/oneIn random non-zero bytes elsewhere.
 func flipBits(t *testing.T, oneIn int) {
 	for name, path := range map[string]string{"this release": sampleLog(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {
@@ -260,7 +260,8 @@ func TestCorruptPagePointerIsDetected(t *testing.T) {
 	}
 }
 
-// A small log has all its keys in one page, so no parent page bounds the first and the last key.
+// A small log has all its keys in one page. No parent page limits their range, so the first or the last key can change without
+// breaking the key order.
 func TestBitFlipInBoundaryKeyIsDetected(t *testing.T) {
 	t.Parallel()
 

@@ -173,8 +173,7 @@ func TestLogOfNewerReleaseIsRefused(t *testing.T) {
 	}
 }
 
-// Open accepts nil and read-only options. The old log is opened read-only
-// both before and after a writable open has migrated it.
+// The legacy log is opened read-only twice: before and after a writable Open has migrated it.
 func TestOpenAcceptsNilOrReadOnlyOptions(t *testing.T) {
 	t.Parallel()
 	path := releasedLog(t)

@@ -165,7 +165,7 @@ func (p *pageChecker) tree(number uint64, from, to []byte) error {
 		p.path[p.depth-1] = b
 		err = p.page(b, from, to)
 	}
-	// Only a bucket's root page has no bounds. Wrap an error only at that page, and not at every level of the tree.
+	// Only a bucket's root page has no key bounds. Add context to an error there, instead of at every level of the tree.
 	isRoot := from == nil && to == nil
 	if err != nil && isRoot {
 		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)

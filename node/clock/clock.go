@@ -9,7 +9,7 @@ type Clocks interface {
 	// Now returns the wall clock, which an operator or NTP may step.
 	Now() time.Time
 
-	// SinceBoot returns the machine's uptime, including time spent suspended. It cannot be set.
+	// SinceBoot returns the machine's uptime, including time spent suspended. Unlike the wall clock, the uptime cannot be set.
 	SinceBoot() time.Duration
 
 	// Boot returns the boot ID, or "" if the system has none. Values of SinceBoot are comparable as long as the boot ID stays the

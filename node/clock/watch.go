@@ -22,8 +22,8 @@ import (
 // MaxOffset is the largest tolerated error of a clock.
 const MaxOffset = 5 * time.Second
 
-// maxGap is how far the clock may be past the registry's last entry without being suspect. To write after a longer gap, the node
-// needs evidence that its clock is correct.
+// maxGap is how far the clock may be ahead of the registry's last entry after a reboot. If the gap is longer, the node needs
+// evidence that its clock is correct before it writes.
 const maxGap = 30 * 24 * time.Hour
 
 // noteEvery is how often RecordAgreementWithMajority records that the clock is correct. Monitor measures steps (jumps of the wall
@@ -76,7 +76,7 @@ type savedState struct {
 	Offset *time.Duration  `json:"offset,omitempty"`
 	Right  registry.Millis `json:"right"` // what the wall clock showed when it was last known to be correct
 
-	// Behind is how far the clock lagged the last entry when ConfirmClock was called. That much lag raises no warning.
+	// Behind is how far the clock was behind the last entry when ConfirmClock was called. The Monitor tolerates that lag.
 	Behind time.Duration `json:"behind,omitempty"`
 }
 
@@ -164,8 +164,7 @@ func (w *Monitor) read() (now time.Time, offset time.Duration) {
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
 
-// Values for the parameter "leads" of Monitor.evaluate. Only a leader is checked for a long gap, so asLeader is the stricter
-// check.
+// Values for the parameter "leads" of Monitor.evaluate. asLeader is stricter, because it adds the check against maxGap.
 const (
 	asLeader   = true
 	asFollower = false
@@ -190,7 +189,8 @@ func (w *Monitor) evaluate(now time.Time, offset time.Duration, leads bool) (war
 	}
 
 	// Without a saved offset, as after a reboot, a step cannot be measured. The only sign of a forward jump is then a long gap
-	// since the last entry or the last correct reading, whichever is later. lastEntry is 0 if the registry has no entry yet.
+	// since the last entry or the last correct reading, whichever is later. If the registry has no entry yet, the variable "last"
+	// is 0.
 	lastTrusted := lastEntry
 	if right := saved.Right.Time(); right.After(lastTrusted) {
 		lastTrusted = right

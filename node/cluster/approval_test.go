@@ -57,8 +57,8 @@ func (r renaming) renamed(t *testing.T, n *node) bool {
 	return v.Head == r.update.Name
 }
 
-// Approvals are submitted to the leader and to a follower, among other writes. An approval is one Raft entry, so its update and
-// its status statement are consecutive in the registry's log.
+// An approval combines an organisation's update with the status statement that accredits it. It is one Raft entry, so its two
+// parts must be consecutive in the registry's log, even while the leader and a follower receive other writes.
 func TestApprovalIsNotInterleavedWithConcurrentWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)

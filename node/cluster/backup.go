@@ -63,7 +63,7 @@ func (c *Cluster) checkHasData() error {
 
 // confirmUpToDate returns nil once the state holds everything that was acknowledged before the call.
 func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
-	// A stale backup is usually requested because there is no leader, so do not wait long for a leader.
+	// The caller accepts a stale backup, usually because there is no leader. Do not wait long for one.
 	if stale {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.LeaderWait)
@@ -86,7 +86,7 @@ func (c *Cluster) incompleteBackupError(cause error) error {
 		"back up another node, or accept a stale backup (--stale): %v", cause)
 }
 
-// stateAsOf returns the time up to which the state holds all acknowledged writes, or zero if that is unknown.
+// stateAsOf returns a time such that the state holds every write acknowledged before it, or zero if no such time is known.
 func (c *Cluster) stateAsOf(now time.Time) time.Time {
 	age, known := c.Staleness()
 	if !known {

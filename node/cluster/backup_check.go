@@ -52,9 +52,9 @@ const (
 	overruleAdvice = "If the files are forged or from a test restore, run dcann cluster overrule " + wire.OverruleBackups
 )
 
-// laterBackups records the last Raft index of each backup file that was found to be ahead of this node's data. The indexes are
-// stored because the node may be unable to repeat the comparison after a restart. By then the files may be gone, or the node may
-// have reached those indexes with different entries.
+// laterBackups records the evidence of a rollback: the last Raft index of each backup file that was ahead of this node's data.
+// The indexes are stored because the comparison may not be repeatable after a restart. By then the files may be gone, or the node
+// may have reached those indexes with different entries.
 type laterBackups struct {
 	Timeline  string   `json:"timeline"`
 	Found     []uint64 `json:"found"`
@@ -72,8 +72,8 @@ func readLaterBackups(dir string) (later laterBackups) {
 }
 
 // IsBehindItsBackups reports whether the stopped node in dir has recorded that backups of this timeline are newer than its data.
-// It returns false if an operator has lifted the hold. It reads laterBackupsFile instead of the node's last index, because that
-// index grows with each start and each check, and may have overtaken the backups.
+// It returns false if an operator has lifted the hold. It relies on laterBackupsFile, because a new comparison could miss the
+// rollback: the node's last index grows with each start and each check, and may have overtaken the backups.
 func IsBehindItsBackups(dir, timeline string) bool {
 	later := readLaterBackups(dir)
 	return later.Timeline == timeline && len(later.Found) > 0
@@ -96,7 +96,7 @@ type backupCheck struct {
 	running chan struct{}       // closed when the startup check ends; nil if there is no such check
 	wasSole bool                // this node was the only voter when it started
 	logEnd  uint64              // the index of this node's last entry when it started
-	behind  lifecycle.LastError // set while the node is on hold: why it must not write or sign
+	behind  lifecycle.LastError // why the node is on hold; nil if it is not
 
 	mu    sync.Mutex
 	later laterBackups
@@ -121,9 +121,9 @@ func (b *backupCheck) isBehind() bool { return b.allowBackup() != nil }
 // so that it still serves lookups that need no proof.
 func (b *backupCheck) holdsVote() bool { return !b.wasSole && b.isBehind() }
 
-// allowBackup waits until the check has ended, so that the check does not mistake a new backup for evidence of a rollback.
 // allowBackup returns an error if the node is behind its backups. If such a node made a new backup, retention would delete the
-// backups that have the newer data.
+// backups that have the newer data. allowBackup first waits for the startup check to end, so that the check does not mistake the
+// new backup for evidence of a rollback.
 func (b *backupCheck) allowBackup() error {
 	if b.running != nil {
 		<-b.running
@@ -182,8 +182,8 @@ func (c *Cluster) compareAtStart() {
 	c.compare(timeline, own, errVoterBehind)
 }
 
-// PutOnHoldIfBehindBackups puts a sole voter on hold if one of the files in backupNames is newer than the voter's data. A backup
-// command has found those files, but this node has no record of them.
+// PutOnHoldIfBehindBackups puts a sole voter on hold, which stops its writes, if a file in backupNames is newer than its data.
+// backupNames are the files that a backup command has found, and that this node has no record of.
 func (c *Cluster) PutOnHoldIfBehindBackups(backupNames []string) {
 	if c.backupCheck.isBehind() {
 		return

@@ -53,8 +53,8 @@ func (f *backedUpFleet) setListError(err error) {
 	f.listErr = err
 }
 
-// backUp adds a change file for the named node. The file's last index is the node's applied index + ahead. In practice, a file
-// from a test restore can be ahead of the node.
+// backUp adds the name of a change file for the named node. The file ends "ahead" entries beyond the node's applied index, as a
+// file from a test restore can.
 func (f *backedUpFleet) backUp(name string, ahead uint64) {
 	f.t.Helper()
 	time.Sleep(2 * time.Second) // file names have a resolution of one second

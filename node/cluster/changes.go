@@ -92,7 +92,8 @@ func (c *Cluster) changesHeader() (h archive.ChangeFileHeader, _ error) {
 	}
 }
 
-// checkLogContinues checks that the Raft log holds all entries in h's range, and that the entry before them has the given term.
+// checkLogContinues checks that the Raft log holds all entries in h's range. It also checks that the entry at h.After has the
+// given term, unless that term is 0 or the entry cannot be read.
 func (c *Cluster) checkLogContinues(ctx context.Context, h archive.ChangeFileHeader, term uint64) error {
 	if h.After > h.Index && h.Stale {
 		return peerrpc.Unavailablef("this node has applied the entries up to %d, and the backups reach %d: wait until it has caught up",

@@ -42,7 +42,7 @@ func TestCompareStatesFindsDivergedNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, nil)
 		s.applyForeignEntry(leader)
-		// The first of these writes gets the same Raft index as the foreign entry, so s diverges from the others.
+		// The first of these writes gets the Raft index at which s applied a different entry, so s diverges from the others.
 		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		f.waitSettled()

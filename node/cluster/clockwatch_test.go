@@ -122,9 +122,8 @@ func TestClockIsTrustedAfterLeapSecondAndSuspend(t *testing.T) {
 	})
 }
 
-// Small clock steps do not add up to a clock warning. On some virtual machines the time since boot runs slow, and the
-// host steps the wall clock forward by 200 ms every 40 s. If the steps were summed, all nodes would stop writing
-// together after a quarter of an hour.
+// On some virtual machines the time since boot runs slow, and the host steps the wall clock forward by 200 ms every 40 s. If the
+// steps were summed, all nodes would stop writing together after a quarter of an hour.
 func TestSmallClockStepsDoNotAccumulate(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -225,7 +224,7 @@ func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 	})
 }
 
-// With --dev, Config.ClockRight always returns true, so a clock step never stops writes.
+// With --dev, Config.ClockRight always returns true. The node then trusts its clock after any step, and keeps writing.
 func TestConfigHookCanOverrideClockWarning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
@@ -416,8 +415,8 @@ func TestWritesContinueAfterEachVMIsPaused(t *testing.T) {
 	})
 }
 
-// Registry time stays close to the clock, however fast entries are written. Each entry adds at least a millisecond. Without
-// pacing, more than a thousand entries a second would push registry time ahead until the node distrusted its clock.
+// Each entry advances registry time by at least a millisecond, so the proposer must pace its entries. Otherwise more than a
+// thousand entries a second would push registry time ahead of the clock, until the node distrusted that clock.
 func TestRegistryTimeFollowsClockUnderHeavyLoad(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) {

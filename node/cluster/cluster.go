@@ -71,7 +71,7 @@ type Cluster struct {
 	sealer        *publish.Sealer
 
 	backupCheck     backupCheck
-	restoreRuledOut atomic.Bool // see IsNewTimelinePending
+	restoreRuledOut atomic.Bool // caches a false result of IsNewTimelinePending
 
 	closeOnce sync.Once
 	closeErr  error
@@ -169,8 +169,8 @@ func (c *Cluster) TransferLeadership(ctx context.Context, voterName string) erro
 }
 
 // IsKnownNode reports whether this node has heard of the named node. Only known nodes may connect. A removed founder remains
-// known, so that it can learn of its removal. However, this node rejects the removed founder's Raft messages, and all its calls
-// except "hello". A node that was dropped during a recovery is treated the same way, so that both sides can detect a split brain.
+// known, so that it can learn of its removal. A node that was dropped during a recovery also remains known, so that both sides
+// can detect a split brain. This node rejects the Raft messages of both, and all their calls except "hello".
 func (c *Cluster) IsKnownNode(name string) bool {
 	return c.others.IsKnown(name) || c.others.FindRecoveryThatDroppedNode(name) != nil
 }
@@ -203,8 +203,8 @@ func (c *Cluster) CheckDiskSpace() error { return c.writes.CheckSpace() }
 // the Raft log's disk, and then returns nil. A busy loop also passes if it is making progress or waiting for disk space. If ctx
 // is done first, CheckAlive returns ctx's error.
 //
-// A replica passes the check. So does a node without a quorum, and a node with a full disk, a failing disk or a wrong clock. A
-// node also passes while it receives a snapshot or applies many entries. A restart would not help in these cases.
+// The check is meant to fail only if a restart would help. It passes on a replica, on a node without a quorum, and despite a full
+// disk, a failing disk or a wrong clock. It also passes while a node receives a snapshot or applies many entries.
 func (c *Cluster) CheckAlive(ctx context.Context) error { return c.watchdog.CheckAlive(ctx) }
 
 // ClockReport returns this node's time, and the warning if its clock is suspect.

@@ -32,7 +32,7 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 		})
 
 		s.applyForeignEntry(leader)
-		// The first of these writes gets the same Raft index as the foreign entry, so s diverges from the others.
+		// The first of these writes gets the Raft index at which s applied a different entry, so s diverges from the others.
 		f.createPassports(leader.cfg.Name, 3)
 		s.start()
 		testkit.Eventually(t, s.name+" exits", func() bool { return s.err() != nil })
@@ -75,7 +75,6 @@ func TestDivergedFollowerIsDetectedAndExits(t *testing.T) {
 	})
 }
 
-// A leader exits too if its state differs from the majority's.
 func TestDivergedLeaderExits(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, s := startWithStoppedFollower(t, func(_ string, c *Config) { c.CompareEvery = time.Hour })
@@ -203,8 +202,8 @@ func TestLeaderExitsInsteadOfSendingCorruptEntry(t *testing.T) {
 	})
 }
 
-// readDamage corrupts the files of an open state until a read fails. Each attempt reads a new row, because an older row may be in
-// the cache, or a compaction may be copying it to another file.
+// readDamage writes a passport, corrupts the state's files and reads the passport back, until such a read fails. Each attempt
+// needs a new passport, because an older one may be in the cache, or a compaction may be copying it to another file.
 func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	t.Helper()
 	testkit.Eventually(t, "a row is read from a damaged file", func() bool {

@@ -90,7 +90,7 @@ type Config struct {
 	// address may change.
 	Name string
 
-	// Pipeline is how many batches may be in flight at once, under a heavy load. One more is being filled meanwhile.
+	// Pipeline is how many batches of writes may be in flight at once. The leader fills one more batch meanwhile.
 	Pipeline int `default:"4"`
 
 	// BatchCommands and BatchBytes bound one batch, and so each Raft entry. They default to state.MaxCommands
@@ -102,7 +102,8 @@ type Config struct {
 	ProposeTimeout time.Duration `default:"10s"`
 
 	// LeaseTimeout is how long a leader keeps leading without hearing from a majority. It is at most ElectionTimeout. If it
-	// exceeds MaxLeaseTimeout, only a sole voter serves bounded reads. A sole voter waits for neither timeout at startup.
+	// exceeds MaxLeaseTimeout, a cluster of several voters serves no bounded reads. A sole voter waits for neither timeout at
+	// startup.
 	LeaseTimeout time.Duration
 
 	// The state is flushed after FlushInterval, or once FlushBytes of entries have been applied. That bounds the replay after a
@@ -147,8 +148,8 @@ type Config struct {
 	FoundingRequested func() bool
 
 	// ListBackups returns the names of the backup files, and may be nil. A voter calls it at startup, and is put on hold if a
-	// backup is newer than its data. If series is not empty, the function may omit all files except those of that series that are
-	// dated after "since".
+	// backup is newer than its data. If a series is given, the function need only list the files of that series that are dated
+	// after the given time.
 	ListBackups func(ctx context.Context, series string, since time.Time) ([]string, error)
 
 	// Runs records when this node was running. A backup dated within one of those periods, such as one that a test restore made,
@@ -192,8 +193,8 @@ type Config struct {
 	Witnesses  func(registry.Country) (*proof.Trust, http.RoundTripper)
 	QuorumWait time.Duration
 
-	// MaxUnsealed cuts QuorumWait short: once this many new log entries are unsealed, the checkpoint is abandoned in favour of
-	// the next seal. A seal blocks writes while it adds all unsealed entries to the Merkle map.
+	// MaxUnsealed limits how many new log entries may accumulate while a checkpoint waits for cosignatures. At that limit, the
+	// leader abandons the checkpoint and seals again, because a seal blocks writes while it adds all unsealed entries to the map.
 	MaxUnsealed uint64 `default:"8192"`
 
 	// Zone returns the root zone version that this node has verified, or zero if there is none. It also reports whether that zone

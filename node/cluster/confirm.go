@@ -79,8 +79,8 @@ func (r *reads) termQueryTimeout() time.Duration { return 2 * r.cfg.ElectionTime
 
 // queryTerm asks one voter for its current term. It returns 0 if the voter does not answer.
 //
-// The query does not use a reader's context, and so continues after a majority has answered. Cancelling the query would close its
-// connection, and the next reader would wait for a new TLS handshake.
+// The query is independent of the read that caused it, and continues after a majority has answered. Cancelling the query would
+// close its connection, and the next reader would wait for a new TLS handshake.
 func (r *reads) queryTerm(name string) uint64 {
 	ctx, cancel := context.WithTimeout(r.life.Context(), r.termQueryTimeout())
 	defer cancel()

@@ -88,7 +88,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 func (c *Cluster) handleHello(from string, request startup.HelloRequest) (startup.HelloReply, error) {
 	leftBehind := c.others.DetectSplitBrain(from, request)
 	if c.isUnlistedFormerMember(from) {
-		if !leftBehind || request.Term == 0 { // without the caller's term, a rejoined node looks like a dropped one
+		if !leftBehind || request.Term == 0 { // only the caller's term shows whether it has rejoined since
 			return startup.HelloReply{}, peerrpc.ErrCallerNotMember
 		}
 		return startup.HelloReply{LeftBehind: true}, nil

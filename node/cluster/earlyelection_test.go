@@ -102,7 +102,8 @@ func (f *failover) awaitSuccessor() (*node, time.Duration) {
 // electionTime is the longest time that an election may take, counted from a pre-vote that can succeed.
 func (f *failover) electionTime() time.Duration { return 10*time.Millisecond + 14*f.latency }
 
-// earlyLimit is the longest time from the leader's crash to the end of an early election.
+// earlyLimit is the longest time from the leader's crash to the end of an early election. Followers hold an early election when
+// the leader refuses their connections, without waiting for Raft's own timeout.
 func (f *failover) earlyLimit() time.Duration {
 	return DefaultLeaseTimeout + tickInterval + f.electionTime()
 }

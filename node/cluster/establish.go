@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// establishRetryInterval is how often a leader that may not propose tries again to establish its leadership.
+// establishRetryInterval is how often l.run retries l.establish while this node is Raft's leader but may not propose yet.
 const establishRetryInterval = 200 * time.Millisecond
 
 // The method run calls l.establish whenever Raft makes this node the leader, and retries until l.establish succeeds. It returns
@@ -121,8 +121,7 @@ func (l *leadership) raiseInitialClusterVersion(ctx context.Context) bool {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
 			return false
 		}
-		// If more than maxGap passes between two checks, the process was paused. Such a pause adds only maxGap to the time
-		// waited.
+		// A gap of more than maxGap between two checks means that the process was paused. Count only maxGap of such a gap.
 		maxGap := 2 * l.cfg.ElectionTimeout
 		if waited.UpdateElapsed(time.Now(), maxGap) > l.cfg.ReportWait {
 			return true

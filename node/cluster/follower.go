@@ -26,9 +26,9 @@ const tickInterval = 25 * time.Millisecond
 // The type follower runs the loop that keeps this node in sync with the cluster. The loop runs on every node, the leader
 // included.
 //
-// Bounded reads rely on freshness, which is an upper bound on this node's staleness. The loop's main job is to renew that bound
-// every report.Interval. A follower does so by reporting to its leader, which replies with the commit index (report.go). A leader
-// does so by confirming its leadership with a majority.
+// A bounded read needs recent evidence that this node's state is up to date (freshness.go). The loop's main job is to renew that
+// evidence every report.Interval. A follower does so by reporting to its leader, which replies with the commit index (report.go).
+// A leader does so by confirming its leadership with a majority.
 type follower struct {
 	cfg          *Config
 	life         *lifecycle.Lifetime
@@ -145,8 +145,8 @@ func (f *follower) renewIfDue(now health.ClockReading, leader string) {
 // this node still leads, no newer leader existed when the renewal started. This node's state therefore held every acknowledged
 // write at that moment.
 //
-// Raft's own state is not enough. While a log write hangs, and right after a process pause, Raft still says "leader" although
-// another node may have been elected.
+// Raft's own view of who leads is not enough. While a log write hangs, and right after a process pause, Raft still says "leader"
+// although another node may have been elected.
 func (f *follower) renewAsLeader(ctx context.Context, term *lifecycle.LeaderTerm, started health.ClockReading) {
 	if err := f.reads.confirmLeadership(ctx, term); err == nil {
 		f.freshness.advance(started)

@@ -105,7 +105,8 @@ func TestNewNodeRejectsLeadersFromBeforeRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		last := n.raft.LastIndex()
-		// The node under test is the member "a". The two records differ in whether its Raft log has reached the recovery entry.
+		// The node under test is named "a". Its Raft log ends before the recovery entry of notReached, and contains that of
+		// "reached".
 		notReached := &startup.RecoveryRecord{FormerMembers: []string{"a", "n2"}, Index: last + 5, Term: 1 << 40}
 		reached := &startup.RecoveryRecord{FormerMembers: notReached.FormerMembers, Index: last, Term: notReached.Term}
 

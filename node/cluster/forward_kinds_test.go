@@ -11,7 +11,6 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// A follower forwards every kind of write to the leader.
 func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f, leader, forwarded := startForwarding(t)

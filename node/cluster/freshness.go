@@ -27,9 +27,9 @@ type freshness struct {
 	// The state includes everything that the cluster acknowledged before asOf. asOf is nil until such a time is known.
 	asOf atomic.Pointer[health.ClockReading]
 
-	// mu guards the fields "target" and "latest". Each is nil, or a commit point that this node has not applied yet. "target" is
-	// the older of the two. On a busy node, "latest" may always be replaced before the node reaches it. "target" stays fixed
-	// until it is reached, so that asOf still advances.
+	// mu guards "target" and "latest", the commit points that this node has not applied yet. Either may be nil. Each new commit
+	// point replaces "latest", so a busy node might never reach it. "target" is an older point that stays fixed until the node
+	// reaches it, which ensures that asOf still advances.
 	mu             *semaphore.Weighted
 	target, latest *commitPoint
 	// The flag "behind" is true when "target" is not nil. The flag may be read without holding mu.
@@ -88,7 +88,7 @@ func (f *freshness) advance(t health.ClockReading) {
 	}
 }
 
-// recordCommit records that the commit index was at most "commit" at the time t. The last argument is this node's applied index.
+// recordCommit records the leader's commit index as of time t, which may be an upper bound. It then calls recordApplied.
 func (f *freshness) recordCommit(t health.ClockReading, commit, applied uint64) {
 	_ = f.mu.Acquire(context.Background(), 1)
 	f.latest = &commitPoint{t, commit}

@@ -108,9 +108,9 @@ func (f *fleet) mustExitAndBeReplaced(leader *node) {
 	f.mustHavePassports(other, p)
 }
 
-// Raft's replication goroutine can block forever if two AppendEntries requests to a follower may be in flight at once. It blocks
-// if the first request is rejected, and the goroutine sends a third request before it notices the rejection. If both the send and
-// the rejection are ready, the goroutine's select statement picks one at random.
+// If two AppendEntries requests to a follower may be in flight at once, Raft's replication goroutine can block forever. That
+// happens if the follower rejects the first request, and the goroutine sends a third one before it handles the rejection. The
+// goroutine's select statement chooses between the two actions at random, so the test needs many rounds.
 func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, guardOff bool) {
 		network := newNet()
@@ -152,7 +152,7 @@ func TestRejectedAppendDoesNotStallReplication(t *testing.T) {
 			follower.disk.full.Store(false)
 			network.clearFaults()
 
-			// Without the guard, the test passes as soon as replication is stuck.
+			// With the guard off, stuck replication is the expected result, and ends the test.
 			last := leader.raft.LastIndex()
 			replicated := func() bool { return follower.raft.LastIndex() >= last || deposed() }
 			for began := time.Now(); guardOff && !replicated(); time.Sleep(time.Millisecond) {
@@ -231,7 +231,7 @@ func TestLeaderWithWrongClockStepsDown(t *testing.T) {
 		// Transfer leadership to n1. With the guard on, n1 gives up leadership again because its clock is wrong.
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.waitSettled(); leader.cfg.Name != "n1" {
-				// An unhealthy node accepts a transfer only if the leader has just requested its report.
+				// An unhealthy node refuses leadership unless the leader has just polled it as a possible successor.
 				_, _ = leader.health.Contacts.Ping(timeoutContext(t), "n1", health.PingRequest{WantReport: true})
 				_ = leader.handover.TransferTo("n1")
 			}

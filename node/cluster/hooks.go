@@ -29,9 +29,9 @@ func (h storageHooks) Committed() uint64 {
 	return max(applied, h.c.raft.CommitIndex())
 }
 
-// HeldByState implements raftlog.OwnerNode. It returns the last index that the state holds, and whether Raft is running. The returned
-// index is at least Raft's applied index. That matters after a snapshot is installed, because the state machine reports its old
-// index until the node is reopened.
+// HeldByState implements raftlog.OwnerNode. It returns the last index that the state covers, and whether Raft is running. After a
+// snapshot is installed, the state machine reports its old index until the node is reopened. The method therefore uses Raft's
+// applied index if that is higher.
 func (h storageHooks) HeldByState() (index uint64, running bool) {
 	if !h.c.raft.HasStarted() {
 		return h.c.machine.AppliedIndex(), false

@@ -218,7 +218,7 @@ func TestInstallingSnapshotDeletesUncommittedEntries(t *testing.T) {
 		// The others write fewer entries and truncate their logs, so that n1 needs a snapshot.
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
-		// Cut n1 off. Otherwise a pending request could deliver all entries to n1, and no snapshot would be sent.
+		// Discard the messages in transit to n1. One of them could deliver all entries, and n1 would then need no snapshot.
 		f.net.refuse("n1")
 		for range 10 { // adds one entry each time
 			p, op := newPassport()

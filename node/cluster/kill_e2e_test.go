@@ -159,7 +159,7 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 			t.Fatalf("acknowledged record %s: %v", id, err)
 		}
 		if v.Head != head {
-			// The head may be a later update that the child was killed before acknowledging.
+			// The child may have written a later update, and been killed before it reported that update.
 			if _, err := n.st.RecordAtVersion(id, head); err != nil {
 				t.Fatalf("acknowledged operation %s of %s: %v", head, id, err)
 			}

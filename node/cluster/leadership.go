@@ -152,8 +152,8 @@ func (l *leadership) stopProposing() {
 	l.retryNow()
 }
 
-// Explain replaces a generic error with a more specific one if this node knows the cause. Raft's own errors do not name the
-// cause. If err says that a write's outcome is unknown, the returned error says so too.
+// Explain returns the reason why this node cannot serve a request, if it knows one: it has stopped, its disk has failed or is
+// full, or its clock is suspect. Otherwise it returns err. If err says that a write's outcome is unknown, the result says so too.
 func (l *leadership) Explain(err error) error {
 	fault := l.ownFault()
 	switch {

@@ -19,7 +19,7 @@ func (steadyClock) Boot() string               { return "first" }
 type fakeClock struct {
 	machine steadyClock
 	ahead   atomic.Int64 // nanoseconds by which the wall clock is ahead
-	asleep  atomic.Int64 // nanoseconds spent suspended, which advance both Now and SinceBoot
+	asleep  atomic.Int64 // nanoseconds added to both Now and SinceBoot: a suspend, or a VM pause if negative
 	boots   atomic.Int64 // number of boots since the test began
 }
 

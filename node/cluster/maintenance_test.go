@@ -48,7 +48,6 @@ func (n *node) waitDurable(t *testing.T) {
 	testkit.Eventually(t, "what is applied is durable", func() bool { return n.Status().Durable >= applied })
 }
 
-// The state is flushed every FlushInterval, so each write becomes durable without an explicit flush.
 func TestStateIsFlushedPeriodically(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = 10 * time.Millisecond })

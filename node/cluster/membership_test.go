@@ -335,7 +335,8 @@ func TestNodeReportsUnreachableVotersAndMissingLeader(t *testing.T) {
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		awaitLost(true, "n2", "n3")
 
-		// After a restart, UnreachableVoters must list n2 and n3 as soon as the text of networkCause names both.
+		// After a restart, the node's explanation for the lost quorum (networkCause) and UnreachableVoters must both name n2 and
+		// n3.
 		f.server("n1").crash(vfs.CrashCloneCfg{})
 		f.server("n1").start()
 		testkit.Eventually(t, "a cause that names both", func() bool {

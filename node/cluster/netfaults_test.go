@@ -89,8 +89,8 @@ func confirmedByRaft(c *Config) {
 	}}
 }
 
-// confirmedEarly returns a hook that unsafely reuses a voter's confirmation for callers that arrived while the request was in
-// flight. The hook takes effect once the test stores the querying node in the given pointer.
+// confirmedEarly returns a Config hook that introduces a bug: a read accepts a voter's leadership confirmation that was requested
+// before the read began. The bug takes effect once the test stores the leader in the given pointer.
 func confirmedEarly(reader *atomic.Pointer[node]) func(*Config) {
 	var early sync.Map // maps a voter's name to the response to reuse for the next query
 	call := func(ctx context.Context, links peerrpc.Links, _ peerrpc.Handler,

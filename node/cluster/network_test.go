@@ -163,8 +163,8 @@ func (n *memNet) reject(name string) {
 	n.breakPipes(name)
 }
 
-// admitted returns an error if the node "at" rejects the node "from". The caller must not hold mu, because n.admits may use the
-// network.
+// admitted returns an error if the receiving node (at) rejects the sender (from). The caller must not hold mu, because n.admits
+// may use the network.
 func (n *memNet) admitted(at, from string) error {
 	n.mu.Lock()
 	admits := n.admits

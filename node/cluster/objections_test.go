@@ -184,8 +184,8 @@ func TestLeaderStopsSigningAfterWitnessReportsConflict(t *testing.T) {
 	})
 }
 
-// If an operator overrules a witness, that decision lasts only until the witness cosigns again. After a later objection from the
-// same witness, the leader stops publishing again. The loop's second iteration tests that.
+// When an operator overrules a witness's objection, the decision lasts only until the witness cosigns again. If that witness
+// objects a second time, as in the loop's second iteration, the leader must stop publishing again.
 func TestOperatorOverrideExpiresWhenWitnessCosignsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
