@@ -60,7 +60,7 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		}
 	}
 
-	// A Stamp (a kind of ETag) is valid only for results that come from the cache. This is a cache miss, so invalidate the Stamp.
+	// A Stamp lets the caller reuse a result, like an ETag, but only a result that came from the cache. This is a cache miss.
 	q.Stamp.invalidate()
 	t := c.fetcher.transportOf(country)
 	silent, probing := t.SilenceDuringProbe(reg.Signers, reg.Nodes)
@@ -73,8 +73,8 @@ func (c *answerCache) get(ctx context.Context, country registry.Country, id regi
 		}
 	}
 
-	// Fail at once if the running probe has already stalled for q.Silence. Otherwise each lookup of a batch would wait
-	// that long again.
+	// The circuit breaker's probe tests whether the country is reachable again. If the probe has had no response for q.Silence,
+	// fail at once. Otherwise each lookup of a batch would wait that long again.
 	if q.Silence > 0 && silent >= q.Silence {
 		return c.afterFailure(ctx, country, id, reg, q, flight.ErrUnfinished)
 	}
@@ -247,7 +247,7 @@ func (s countryStore) dropAnswerAt(key Key) (err error) {
 		if old, unread := cache.Get(Answers, key); old != nil || unread != nil {
 			failed := cache.Update(Answers, key, func([]byte) []byte { return nil })
 			err = cmp.Or(err, failed)
-			s.of.versions[slotOf(key)].Add(1) // the negative cache does not increment the version itself
+			s.of.versions[slotOf(key)].Add(1) // a write to the negative cache bypasses the version counters
 		}
 	}
 	return err

@@ -23,8 +23,7 @@ func (c *answerCache) startFetch(ctx context.Context, country registry.Country, 
 		}
 	}
 
-	// Let the caller veto the request. This is skipped while the circuit breaker is open, since no request is sent
-	// then.
+	// Let the caller's rate limit refuse the request. Skip this while the circuit breaker is open, since no request is sent then.
 	if q.Miss != nil && !c.fetcher.transportOf(country).Breaker.RejectsAllFetches() {
 		if err := q.Miss(country); err != nil {
 			return nil, err
@@ -94,8 +93,10 @@ func mayBeOldTrust(failure *Error) bool {
 // Forget was called after the fetch began.
 //
 // A fetch can also prove records that were not requested, such as a provider's. The answer for such a record is stored only if it
-// supersedes a cached answer. A partial answer lacks the proof of a provider. If the cached answer could still be served during
-// an outage, a partial answer replaces it only if the record or its strands have changed.
+// supersedes a cached answer.
+//
+// A partial answer is one that lacks a provider's proof. It does not replace a cached answer that could still be served during an
+// outage, unless the record or its strands have changed.
 func (c *answerCache) answerSaver(id registry.ID, reg Registry, began generation) answerSaver {
 	return func(a *answer, requested bool) {
 		replacesNothing := !requested && a.Due == nil // Due is nil if no entry count has risen, or on a record's first proof
@@ -155,7 +156,8 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return err
 	})
 
-	// The loss affects only a strand or its provider. The record's answer therefore stays cached, with that strand withheld.
+	// A restore has lost a change, but only to a strand or its provider. The record's answer therefore stays cached, with that
+	// strand withheld.
 	if failure == nil && found.lost {
 		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
 			"a change to a strand or its provider was lost when the registry was restored. "+

@@ -74,7 +74,7 @@ func (f *fetcher) logChangesOf(a *answer, stamp *Stamp) logChanges {
 
 	decide := func(subjects []merkle.Key) follow.ChangeStatus {
 		facts := state.table.SummarizeChanges(subjects...)
-		facts.To = state.proof.Size // the table may already cover more entries than state.proof
+		facts.To = state.proof.Size // the follower may have read more leaves since it published this state
 		return follow.ChangeStatusSince(facts, a.Proof.Size)
 	}
 	return logChanges{w, state, decide(a.ownSubjects()), decide(a.providerSubjects())}

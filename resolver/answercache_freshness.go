@@ -96,7 +96,8 @@ func (c *answerCache) servesInOutage(facts freshness.CachedResponseFacts) bool {
 	return verdict == freshness.Stale
 }
 
-// factsOf returns the inputs of freshness.JudgeCachedResponse for a cached answer, except RecordChanged and ProviderChanged (see changesOf).
+// factsOf returns the inputs of freshness.JudgeCachedResponse for a cached answer. It leaves RecordChanged and ProviderChanged
+// unset: see changesOf.
 func (c *answerCache) factsOf(a *answer, log rollback.CurrentLog, reg Registry) freshness.CachedResponseFacts {
 	status := cmp.Or(a.Organisation, new(wire.AccreditationStatus)).Status
 	return freshness.CachedResponseFacts{
@@ -119,7 +120,8 @@ func (a *answer) trustUnder(reg Registry) freshness.TrustStatus {
 		return freshness.SameTrust
 	}
 
-	// If the user's trust file overrides the zone, the fingerprint must match exactly.
+	// The trust file has changed. The answer stays valid if all its keys are still trusted, unless the user's own trust file
+	// overrides the root zone.
 	trusted := trustedKeyHashes(reg.Signers, a.Proof.Origin)
 	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
 	if reg.overridesZone || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {

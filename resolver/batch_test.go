@@ -89,7 +89,6 @@ func editBatchLines(v rogue.Snapshot, alone *atomic.Int64, edit func(lines [][]b
 	}
 }
 
-// Whatever happens at the registry, lookups in a batch give the same results and errors as single lookups.
 func TestBatchMatchesSingleLookups(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -336,8 +335,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 	}
 }
 
-// The resolver stores how many log entries a record has, and uses that count to detect a later rollback. The count must be stored
-// before Find returns.
+// The resolver stores how many log entries a record has, and uses that count to detect a later rollback.
 func TestBatchStoresEntryCountBeforeLookupReturns(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))

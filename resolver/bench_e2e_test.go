@@ -50,7 +50,6 @@ func witnessedNode(b *testing.B) (trustFile []byte, c *client.Client, accreditat
 	}
 	trustFile = append(trustFile, "group both all one two\nquorum both\n"...)
 
-	// Start the node.
 	config := node.Config{
 		Data:      data,
 		Dev:       true,

@@ -22,8 +22,7 @@ func (d *stalledDisk) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	return d.Cache.Update(s, k, change)
 }
 
-// Several concurrent swaps expect the same old value, which is nil for an absent key. Exactly one of them wins and writes. A swap
-// that waits for its turn still honours its deadline.
+// All swaps expect the same old value, which is nil for an absent key. A swap that waits for its turn still honours its deadline.
 func TestOnlyOneConcurrentSwapSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := &stalledDisk{Cache: NewMemory(1), release: make(chan struct{})}

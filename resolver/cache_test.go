@@ -13,7 +13,6 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Concurrent updates of one cache key must not overwrite each other.
 func TestCacheUpdatesAreAtomic(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		var work sync.WaitGroup
@@ -31,8 +30,8 @@ func TestCacheUpdatesAreAtomic(t *testing.T) {
 	})
 }
 
-// The memory cache evicts answers by number, and the disk cache by age. Neither may evict entry counts, because the resolver
-// needs the counts to detect a rollback of the registry.
+// The memory cache evicts answers when it has too many, and the disk cache when they are too old. Neither may evict entry counts,
+// because the resolver needs the counts to detect a rollback of the registry.
 func TestCacheEvictionPreservesRollbackDetection(t *testing.T) {
 	t.Parallel()
 	memory := NewMemory(1)

@@ -111,8 +111,8 @@ func (f *followed) changesSince(pos logPosition, limit int64) (_ []follow.ShortK
 	return keys, next, kept
 }
 
-// newestChanges returns the subjects of the newest leaves, up to the given limit. It reads only the leaves that are still in the
-// table, starting at the log size "after". Rechecking a whole country is slow, so this list lets the caller start with the
+// newestChanges returns the subjects of the newest leaves, up to the given limit. It skips the leaves before position "after",
+// and those that have been dropped from f.table. Rechecking a whole country is slow, so this list lets the caller start with the
 // subjects that are known to have changed.
 func (f *followed) newestChanges(after, limit int64) []follow.ShortKey {
 	from := max(after, f.proof.Size-limit, f.table.SummarizeChanges().From)
@@ -174,7 +174,7 @@ func (f *followed) contradicts(pos logPosition) bool {
 	if pos.Log != f.position.Log {
 		return false
 	}
-	if pos.Size > f.position.Size { // a larger log cannot have an earlier time on the same branch
+	if pos.Size > f.position.Size { // on one branch, a larger log never ends at an earlier time
 		return pos.Content.LastLeafUnixSeconds() < f.position.Content.LastLeafUnixSeconds()
 	}
 

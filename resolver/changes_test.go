@@ -324,7 +324,8 @@ func TestCursorWithoutFingerprintStillWorks(t *testing.T) {
 		d.UpdateAlice()
 		d.skip(0)
 		// A cursor without a fingerprint holds a proof's time instead. That time may be up to a second early, because witnesses'
-		// timestamps are in whole seconds. If the time is much earlier than expected, the cursor is from a lost branch.
+		// timestamps are in whole seconds. A much earlier time means that a rollback has discarded the cursor's branch of the
+		// log.
 		for earlier, rechecks := range map[time.Duration]int{0: 0, 999 * time.Millisecond: 0, time.Minute: 1} {
 			pos := cursor.positions[rogue.DefaultCountry]
 			pos.Content = follow.LogFingerprint(first.AsOf[rogue.DefaultCountry].Millis().Time().Add(-earlier).UnixMilli())

@@ -24,7 +24,7 @@ import (
 // provider's.
 type answerSaver func(a *answer, requested bool)
 
-// pendingCount is the copy of a pending count inside a stored answer.
+// pendingCount is a subject's new entry count, copied into a stored answer so that a crash cannot lose it.
 type pendingCount struct {
 	Subject proof.Bytes32 `json:"subject"`
 	Count   []byte        `json:"count"`

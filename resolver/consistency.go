@@ -92,7 +92,8 @@ func (s countryStore) knownSize() int64 {
 	return c.Size
 }
 
-// compare checks that the seal s is consistent with the stored seal, "known". It returns true if the stored seal's log is larger.
+// compare checks that the checkpoint c, which came with s, is consistent with the stored checkpoint "known". The result "behind"
+// is true if c is the smaller of the two.
 func (l *lookup) compare(ctx context.Context, known, s proof.Sealed, c proof.Checkpoint) (behind bool, err error) {
 	if known == s {
 		return false, nil
@@ -223,7 +224,7 @@ func (s countryStore) setCurrentLog(ctx context.Context, c proof.Checkpoint, sig
 	}
 }
 
-// EvidenceKey returns the key for storing the proof of a log's misbehaviour on the Evidence shelf. Evidence of a wrong clock has
+// EvidenceKey returns the key, within the namespace Evidence, of the proof of a log's misbehaviour. Evidence of a wrong clock has
 // a separate key, because a wrong clock does not make the log untrusted.
 func EvidenceKey(logOrigin string, claim audit.Claim) Key {
 	if claim == audit.Clock {

@@ -139,7 +139,6 @@ func TestForkIsDetectedAcrossLogKeyRotation(t *testing.T) {
 	})
 }
 
-// A node that serves an older state of the same history is only behind, and is not accused of cheating.
 func TestLaggingNodeIsNotAccusedOfCheating(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		older := f.SealAndSnapshot()

@@ -175,8 +175,7 @@ func endedOutage(r *run) {
 	r.wantRecovery(end)
 }
 
-// wantRecovery checks that lookups succeed without retries 25 s after the faults stopped. The "end" argument is the time at which
-// they stopped.
+// wantRecovery checks that lookups succeed without retries 25 s after the given time, at which the faults stopped.
 func (r *run) wantRecovery(end time.Time) {
 	r.Helper()
 	time.Sleep(time.Until(end.Add(25 * time.Second)))
@@ -191,7 +190,7 @@ func (r *run) wantRecovery(end time.Time) {
 }
 
 // listThroughOutage resolves a long list while country xz has a brief outage. The list also has passports from country xa, which
-// never recovers. The exception is a run whose provider is in xa: there, the brief outage hits xa instead of xz.
+// never recovers. If the run's provider is in xa, listThroughProviderOutage runs instead, and the brief outage hits xa.
 func listThroughOutage(r *run) {
 	const retry = 30 * time.Second
 	r.frontEnd = httpServer
@@ -295,8 +294,8 @@ func unreachableCountry(r *run) {
 	}
 }
 
-// permanentFault gives one node a fault that never ends, while two nodes stay healthy. With only temporary faults, a resolver
-// could stay stuck on the faulty node and still pass.
+// permanentFault gives one node a fault that never ends, while two nodes stay healthy. It catches a resolver that never leaves
+// the faulty node. Such a resolver would pass the scenarios whose faults are temporary.
 func permanentFault(r *run) {
 	kind := pick(r.random, faultKinds...)
 	// A resolver does not reconnect to evade a rate limit. Choose a topology in which it can reach the healthy nodes anyway.

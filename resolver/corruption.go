@@ -69,8 +69,8 @@ func (d Dir) Check() error {
 	return d.each(Logs, s.checkLog)
 }
 
-// checkLog validates a value in Logs, which is a "largestCheckpoint", a rollback.CurrentLog or a "removals". For a CurrentLog,
-// checkLog also validates the country's stored entry counts for the root zone and the policy.
+// checkLog validates one value in the namespace Logs. The value has one of the types largestCheckpoint, rollback.CurrentLog and
+// removals. For a CurrentLog, checkLog also validates the country's stored entry counts for the root zone and the policy.
 func (s countryStore) checkLog(k Key) error {
 	var value struct {
 		largestCheckpoint
@@ -80,8 +80,7 @@ func (s countryStore) checkLog(k Key) error {
 	if _, err := s.read(Logs, k, &value); err != nil {
 		return err
 	}
-	// A value without an origin has the type "largestCheckpoint" or "removals". Only the second type has a format version to
-	// check.
+	// Only a CurrentLog has an origin. Of the other two types, only removals has a format version to check.
 	if value.Origin == "" {
 		return cacheError(Logs, k, value.removals.checkFormat())
 	}

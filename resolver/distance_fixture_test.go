@@ -159,7 +159,7 @@ func asksFor(id registry.ID) func(*http.Request) bool {
 	return func(r *http.Request) bool { return strings.Contains(r.URL.Path, string(id)) }
 }
 
-// cost is the time and the requests that the measured steps used.
+// cost is the elapsed time and the requests of one call of distant.measure.
 type cost struct {
 	took     time.Duration
 	requests []string

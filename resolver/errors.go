@@ -94,8 +94,8 @@ const diskFullRetryAfter = 10 * time.Second
 
 // Refusal converts the error to the form that a server sends to clients. Distinct kinds stay distinct.
 func (e *Error) Refusal() *registry.Error {
-	// The detail of a CacheFailed error contains file paths, which clients must not see. A server hides details only if the kind
-	// is Internal, so replace the detail here.
+	// A CacheFailed error is normally sent as Internal, whose detail a server hides. A full disk is sent as Unavailable instead,
+	// so replace the detail, which contains file paths that clients must not see.
 	if why := cause.Of(e); e.Kind == CacheFailed && (why == cause.DiskFull || why == cause.DiskQuota) {
 		return &registry.Error{Kind: registry.Unavailable, RetryAfter: diskFullRetryAfter, Cause: e.cause,
 			Detail: "the resolver's disk is full, so it cannot store new proofs: try again later, or use another resolver"}

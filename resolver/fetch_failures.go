@@ -49,7 +49,7 @@ func summarizeFailures(nodes []string, failures []*Error, first int) (refused []
 		if e.Kind == Unverifiable {
 			refused = append(refused, e)
 		}
-		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // keep the more specific error instead of "node unreachable"
+		if worst != nil && (worst.UnknownLog || worst.partial) && e.Kind == Unreachable { // keep the more specific error
 			continue
 		}
 		if worst == nil || severity[e.Kind] >= severity[worst.Kind] {

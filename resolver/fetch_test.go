@@ -143,7 +143,7 @@ func TestSharedFetchNeverReturnsOlderRecord(t *testing.T) {
 	})
 }
 
-// Each country has its own queue of fetches, so one that hangs cannot hold up lookups in another.
+// Each country has its own queue of fetches.
 func TestHangingCountryDoesNotBlockOthers(t *testing.T) {
 	withServerOptions(t, func(f *fixture, _ *http.Handler, requests *atomic.Int64) {
 		var all sync.WaitGroup

@@ -217,7 +217,7 @@ func (r *Resolver) deadEndError(sources []*answer) error {
 // cycleError returns the error for source registries that point to each other. In that case the passport is in transit, and its
 // last departure was from the registry with the longest history.
 func (r *Resolver) cycleError(sources []*answer) error {
-	// The passport may since have moved back to a country whose answer is stale.
+	// A stale answer may point away from a country to which the passport has since returned, so report an outage.
 	if i := slices.IndexFunc(sources, func(source *answer) bool { return source.Proof.Stale }); i >= 0 {
 		return timeoutError(sources[i].country)
 	}
@@ -268,9 +268,10 @@ func transfersOf(history *registry.Replay) (transfers []registry.OpID) {
 }
 
 // closingTimeline returns the timeline number of the log in which a source registry closed a passport. A timeline number is the
-// time of the restore that began the timeline, so the result is the largest number that is not after the closing time. If the
-// history was purged, or if a wrong clock has put the current timeline number in the future, the result is the current timeline
-// number.
+// time of the restore that began the timeline, so the result is the largest number that is not after the closing time.
+//
+// The current timeline number is returned instead if the history was purged, or if a wrong clock has put that number in the
+// future.
 func closingTimeline(signers *proof.Trust, c proof.Checkpoint, history *registry.Replay) (timeline uint64) {
 	country, present := proof.SplitOrigin(c.Origin)
 	if history == nil || present > uint64(registry.MillisOf(c.Time)) {

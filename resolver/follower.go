@@ -97,7 +97,7 @@ func (w *follower) run(ctx context.Context) {
 			return
 		}
 
-		// The first poll is not reported: a new server may still be fetching its root zone.
+		// Do not report a failure of the first poll: a new server may still be fetching its root zone.
 		report := !first
 		paused := pause.has(time.Now())
 		if failure == nil && !paused {

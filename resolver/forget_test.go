@@ -32,7 +32,6 @@ func TestRollbackIsDetectedAfterRecordIsForgotten(t *testing.T) {
 			f.Fatal("the answer was not cached")
 		}
 
-		// After Forget, the update is visible.
 		f.forget(f.Alice)
 		if got := f.mustResolve(f.Alice).Seq; got != seq+1 {
 			f.Errorf("after Forget: got seq %d, want %d", got, seq+1)

@@ -7,8 +7,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// FormerEndpoint is an endpoint that was the first endpoint in an earlier version of its record. The zero value means that there
-// is none.
+// FormerEndpoint is a provider's previous primary endpoint, that is, the one that its record listed first before a change. The
+// zero value means that there is none.
 type FormerEndpoint struct {
 	URL      string    `json:"url"`
 	Replaced wire.Time `json:"replaced"` // the registry time at which another URL became the provider's first endpoint

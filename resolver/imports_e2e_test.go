@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// A program that imports the resolver compiles all of its dependencies, so those must not include the server's.
+// A program that imports the resolver compiles all of the resolver's dependencies.
 func TestResolverImportsNoServerDependencies(t *testing.T) {
 	t.Parallel()
 	all := proc.Output(t, exec.Command("go", "list", "-deps", "."))

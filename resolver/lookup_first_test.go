@@ -29,8 +29,7 @@ func (d *distant) witnessed(witnesses ...http.Handler) {
 
 func witnessOf(v rogue.Snapshot) http.Handler { return respondWith(wire.TypeCheckpoint, v.Note) }
 
-// The function changing returns a handler. That handler passes requests sent at the current virtual instant to the first
-// argument, and all later requests to the second.
+// The function "changing" returns a handler that uses its first argument until the virtual clock advances, and then its second.
 func changing(first, then http.Handler) http.Handler {
 	now := time.Now()
 	return routeIf(func(*http.Request) bool { return time.Now().Equal(now) }, first, then)

@@ -44,8 +44,8 @@ func (l *lookup) readLeavesAt(ctx context.Context, under proof.Checkpoint, from,
 	return l.readLeaves(ctx, under, start, to)
 }
 
-// readLeaves is like readLeavesAt, but the argument "start" is the log as it was before the first leaf to read. Reading up to the
-// end of the checkpoint takes only one round trip.
+// readLeaves reads and verifies the leaves that follow the log "start", up to position "to". If that position is the end of the
+// checkpoint, the read takes only one round trip.
 func (l *lookup) readLeaves(ctx context.Context, under proof.Checkpoint, start merkle.Log, to int64) error {
 	end, err := withTiles(ctx, l, under, func(tiles merkle.Tiles) (proof.Prefix, error) { return under.Prefix(to, tiles) })
 	if err != nil {

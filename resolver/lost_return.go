@@ -8,10 +8,10 @@ import (
 	"github.com/dcann/dcann/resolver/internal/rollback"
 )
 
-// A restore can lose both a passport's move abroad and its return. The other countries then point to a history that lacks the
-// stay abroad, and the missing entries cannot be added again. The holder repairs this like any lost change, by signing the record
-// again. But the repaired history still does not continue the hash chain that was proved abroad. The resolver therefore checks
-// the repaired history against the repair.Mark that was stored while the passport was abroad (marks.go).
+// Suppose that a passport moves from xa to xb and back, and a restore of xa then loses both moves. Country xb still points to xa,
+// but xa's history lacks the entries that were made in xb, and they cannot be added again. The holder repairs this like any lost
+// change, by signing the record again. The repaired history still does not continue the hash chain that was proved in xb. The
+// resolver therefore checks it against the repair.Mark that was stored while the passport was in xb (marks.go).
 
 // checkMoves checks that the answer's history extends the source registries' histories. If a restore has lost both a move abroad
 // and the return, it checks instead that the holder has signed the record again.

@@ -20,8 +20,9 @@ import (
 //
 // A mark is written before its count, so a crash cannot leave a count without a mark.
 
-// Mark returns a summary of what this resolver has proved about a result's record, for use as Query.Since. The summary
-// has at most 200 bytes, and may be stored. The error is an *Error of kind CacheFailed.
+// Mark returns a summary of the changes that this resolver has proved for a result's record. Pass the summary as Query.Since to
+// detect whether a restore has lost any of them. It has at most 200 bytes, and may be stored. The error is an *Error of kind
+// CacheFailed.
 func (r *Resolver) Mark(lookupResult *Result) ([]byte, error) {
 	country, _ := proof.SplitOrigin(lookupResult.Proof.Origin)
 	s := r.store.forCountry(country, nil)

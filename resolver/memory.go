@@ -74,7 +74,6 @@ func (m *Memory) Update(s Shelf, k Key, change func(oldValue []byte) []byte) err
 	}
 	m.set(s, m.index(k), slices.Concat(before, after, head, value))
 
-	// Keep the number of answers within the limit.
 	switch {
 	case s != Answers || (old == nil) == (value == nil):
 	case value == nil:

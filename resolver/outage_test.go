@@ -160,8 +160,7 @@ func TestTamperingIsDetectedEvenIfCosignatureIsMissing(t *testing.T) {
 	}
 }
 
-// A provider changes its record often, and a lookup of any of its customers can reveal the change. Discovering the change must
-// not evict the other customers' passports.
+// A provider changes its record often, and a lookup of any of its customers can reveal the change.
 func TestPassportStaysCachedAfterProviderChange(t *testing.T) {
 	t.Parallel()
 	f, cosigned := newAuditedFixture(t)

@@ -33,7 +33,7 @@ const (
 	groupsKept = 3
 	// groupsAtOnce is the maximum number of groups per country, over all batches. A group holds at most wire.MaxPageBytes.
 	groupsAtOnce = 18
-	groupsAhead  = groupsAtOnce / 2 // a batch may exceed groupsKept only while the country has fewer groups than this
+	groupsAhead  = groupsAtOnce / 2 // once a country has this many groups, no batch may exceed groupsKept
 	// groupMaxAge is how long a bundle may be used after it has arrived. Options.Refresh also limits that time.
 	groupMaxAge   = 10 * time.Second
 	groupPause    = time.Second // backoff after a failed request
@@ -183,7 +183,8 @@ func (g *group) isDone() bool {
 	}
 }
 
-// advanceTo returns the group that covers a position, or nil. It starts the groups that are due.
+// advanceTo records a cache miss at a position, and starts further groups if there is enough credit. It returns the group that
+// covers the position, or nil.
 func (r *prefetcher) advanceTo(at position, reg Registry, fresh bool) (covering *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

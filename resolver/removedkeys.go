@@ -73,9 +73,11 @@ func (l *lookup) checkStatuses(ctx context.Context, b *proof.Bundle, a *proof.An
 	return nil
 }
 
-// recordRemovals stores the keys that a verified policy history removes. The parameter "before" lists the keys that were valid
-// before h's first entry. The result is normally nil. But if h is shorter than a history that was proved earlier, a restore has
-// lost policies, and recordRemovals returns the keys that the longer history removed.
+// recordRemovals stores the accreditation keys that the verified policy history h removes. The parameter "before" lists the keys
+// that were valid before h's first entry.
+//
+// The result is normally nil. But if h is shorter than a history that was proved earlier, a restore has lost policies.
+// recordRemovals then returns the keys that the longer history removed.
 func (s countryStore) recordRemovals(ctx context.Context, h *proof.History,
 	before []jws.Multikey) (rollback.RemovedKeys, error) {
 	key := keyOf(string(s.country) + "\nremoved")

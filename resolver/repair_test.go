@@ -326,7 +326,8 @@ func (d *repairFixture) dropMark() {
 	rogue.Must(0, s.Update(Counts, s.markKey(merkle.RecordKey(string(d.id))), func([]byte) []byte { return nil }))
 }
 
-// Even with a cache that has no repair marks, a company cannot lift a lost suspension by itself. The operator must sign too.
+// A cache from an earlier release has no repair marks. Even then, a company's own updates cannot lift a suspension that a restore
+// has lost. The operator must sign too.
 func TestSuspensionInLegacyCacheSurvivesRegistryRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)

@@ -103,8 +103,7 @@ type Resolver struct {
 	answers *answerCache
 	fetcher *fetcher
 
-	// The field "searches" is a rate limit. A search queries all countries for a passport whose own country has left the
-	// federation.
+	// The field "searches" limits the rate of the requests that search all countries for a passport: see search.go.
 	searches budget
 }
 

@@ -150,7 +150,7 @@ func TestProviderHistoryIsFetchedIncrementally(t *testing.T) {
 	})
 }
 
-// A node's bad response fails the lookup with the given kind and text. It is never treated as evidence against the log.
+// Each bad response must fail the lookup with the given error kind and text.
 func TestBadResponseIsNotEvidenceAgainstLog(t *testing.T) {
 	t.Parallel()
 

@@ -86,7 +86,7 @@ func TestStrandIsWithheldIfRestoreLosesProviderChange(t *testing.T) {
 	}
 }
 
-// The resolver refuses a record if it has verified an update that the restore then lost. Other records still resolve.
+// A record is rejected if the resolver has verified an update to it that the restore then lost.
 func TestOnlyRolledBackRecordIsRejectedAfterRestore(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		backup := f.Fork()

@@ -113,7 +113,7 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 }
 
 // The method ask queries one country, and updates s.best or s.failure. It accepts an answer only if the history shows the move
-// out of s.exMember, and has at least s.provedEntries entries from the stay in s.exMember. An answer without a history is
+// out of s.exMember, and includes at least s.provedEntries entries that were logged there. An answer without a history is
 // ignored, because any country could falsely claim an erasure, or claim to have deleted the history after a move.
 func (s *search) ask(ctx context.Context, country registry.Country, budgeted bool) {
 	throttle := func(registry.Country) error {

@@ -62,7 +62,6 @@ func TestSearchDistinguishesTamperingFromOutage(t *testing.T) {
 			t.Cleanup(f.resolver.Close)
 			rogue.Must(0, f.resolver.saveHome(f.Alice, "xa"))
 
-			// Set up the node's responses.
 			earlier := f.Fork()
 			f.AppendFillerLeaves(1)
 			whole := f.SealAndSnapshot().RecordBundle(f.Alice, proof.Query{})

@@ -34,8 +34,8 @@ type sealCache struct {
 	checks  *sharedChecks
 }
 
-// checksOf returns the sharedChecks for b's seal. A memo cannot detect writes by other processes, so unless the store is
-// exclusive, each call returns empty memos and shares only the Verifier.
+// checksOf returns the sharedChecks for b's seal. Without Options.ExclusiveCache, another process may write to the Cache, which a
+// memo cannot detect. Each call then returns empty memos, and shares only the Verifier.
 func (c *sealCache) checksOf(b *proof.Bundle, signers *proof.Trust, s *store) *sharedChecks {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -51,8 +51,7 @@ func (r *run) idle() {
 	}
 }
 
-// The method load runs the workload's callers for the given duration, and waits for them. The second duration limits how long
-// each caller retries.
+// The method load runs the workload's callers for the duration "lasts", and waits for them. Each retries for at most "retry".
 func (r *run) load(lasts, retry time.Duration) (calls []call) {
 	const tick = 500 * time.Millisecond
 	if r.workload == afterPause {

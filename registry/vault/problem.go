@@ -79,7 +79,7 @@ func StatusOf(r grant.Reason) int {
 	return http.StatusForbidden
 }
 
-// ReasonOf returns the reason that an HTTP status implies at any web server, or "".
+// ReasonOf returns the reason for an HTTP status that means the same at any web server, such as 404. For others it returns "".
 func ReasonOf(httpStatus int) grant.Reason {
 	for _, r := range []grant.Reason{Invalid, Unauthorised, NotFound, WrongMethod, Conflict, Precondition, TooLarge, BadRange,
 		RateLimited, Full} {
@@ -116,7 +116,7 @@ type Problem struct {
 	Ended      bool         `json:"ended,omitzero"`      // see grant.Error
 }
 
-// The table causes holds the cause.Cause for each grant.Reason that implies one.
+// The map "causes" gives the cause.Cause of each grant.Reason that can have only one cause.
 var causes = map[grant.Reason]cause.Cause{Damaged: cause.FileDamaged, Full: cause.DiskFull, RateLimited: cause.RateLimit}
 
 // ProblemOf converts e to a Problem, and sets only the fields that the RFC 6749 and RFC 9457 forms share.

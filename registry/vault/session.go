@@ -113,7 +113,7 @@ func (s *Session) call(ctx context.Context, method, route, mediaType string, bod
 	return s.Gate.decode(answer, out)
 }
 
-// The method change sends a write request. Neither the request nor the response has a body. See Gate.confirm for readBack.
+// The method change sends a write request that has no body, and expects no body in return. It passes readBack to Gate.confirm.
 func (s *Session) change(ctx context.Context, method, route string, header http.Header, readBack func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -139,7 +139,7 @@ func (s *Session) pages(get func(query string) (next string, err error)) error {
 	}
 }
 
-// Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. The invitation may be
+// Place returns the holder's folder for the strand with this ID, and creates the folder if necessary. invitationCode may be
 // empty.
 func (s *Session) Place(ctx context.Context, strandID, invitationCode string) (Place, error) {
 	return s.putPlace(ctx, strandID, PlaceRequest{Invitation: invitationCode})

@@ -86,7 +86,6 @@ func TestAddingStrandReplacesOnlyOwnDecoys(t *testing.T) {
 	}
 }
 
-// A list of the maximum length cannot grow, so adding a strand fails if the key recognises none of the decoys.
 func TestAddingStrandFailsIfNoDecoyIsReplaceable(t *testing.T) {
 	t.Parallel()
 	mine, other := newDecoys(t, jws.Ed25519), newDecoys(t, jws.Ed25519)

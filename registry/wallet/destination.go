@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// A move's destination cannot be changed, so a rejected arrival leaves the passport stuck permanently. A restore can cause such a
-// rejection. The destination's log may already have entries for the passport, and the arriving history must then continue those
-// entries. After a restore, the history may no longer match those entries.
+// If a passport has lived in the destination country before, the history that it arrives with must continue that country's log
+// entries for it. A restore of either registry can break this match, and the destination then rejects the arrival. A move's
+// destination cannot be changed, so the passport would be stuck permanently.
 
 // CheckDestination checks that the destination registry can accept the passport from the source, and returns an error of kind
 // Conflict if not. Call it before signing a transfer, as Move does. If the source has lost a move in a restore, CheckDestination
@@ -55,7 +55,7 @@ func (w *Wallet) CheckDestination(ctx context.Context, source, destination *clie
 		"No transfer was signed, so the passport stays in country %s", to, id, cause, here.Country())
 }
 
-// fetchOpening returns a registry's country, and the record's opening in that registry's map.
+// fetchOpening returns a registry's country, and the record's value in that registry's map (a merkle.Opening).
 func (w *Wallet) fetchOpening(ctx context.Context, c *client.Client, id registry.ID) (registry.Country, merkle.Opening, error) {
 	b, err := c.SubjectBundle(ctx, merkle.RecordKey(string(id)), true)
 	if err != nil {
@@ -96,8 +96,8 @@ func (w *Wallet) openingIn(ctx context.Context, b *proof.Bundle, id registry.ID)
 	return openingInMap(id, b.Subject.Map, b.Seal)
 }
 
-// openingLeftIn returns a passport's opening as of its last departure from a country. It is zero if the passport never lived
-// there.
+// openingLeftIn returns the value that a country's map had for a passport when the passport last left that country. The value is
+// zero if the passport never lived there.
 func openingLeftIn(b *proof.Bundle, country registry.Country) (merkle.Opening, error) {
 	closing, left := lastClosingBy(b, country)
 	if !left {
@@ -131,9 +131,10 @@ func bundleAtHome(ctx context.Context, from *client.Client, id registry.ID) (*pr
 }
 
 // erasedAfterArrival reports whether a passport moved from the source to the country "to", and has since been erased. The
-// argument "home" is the bundle from the passport's current country, and may be nil. The result is false if the passport has
-// lived in "to" before, and that registry has been restored since. The erased record may then date from the earlier stay, and an
-// erasure leaves no history that could rule this out.
+// argument "home" is the bundle from the passport's current country, and may be nil.
+//
+// If the passport has lived in "to" before, and that registry has been restored since, the result is false. The erased record may
+// then date from that earlier period, and an erasure leaves no history that could rule this out.
 func erasedAfterArrival(home, source *proof.Bundle, to registry.Country) bool {
 	if home == nil {
 		return false

@@ -33,7 +33,7 @@ func TestWalletDirectoryDefaultsToXDGDataHome(t *testing.T) {
 	}
 }
 
-// A wallet stores keys by name. It never overwrites a key, and refuses names that are not plain file names.
+// A wallet also refuses key names that are not plain file names.
 func TestDirStoresKeysByNameWithoutOverwriting(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "a", "wallet"))
@@ -69,7 +69,6 @@ func TestDirStoresKeysByNameWithoutOverwriting(t *testing.T) {
 	}
 }
 
-// Only the owner may access the files and directories in a wallet.
 func TestDirFilesAreAccessibleOnlyToOwner(t *testing.T) {
 	t.Parallel()
 	dir := Dir(filepath.Join(t.TempDir(), "wallet"))

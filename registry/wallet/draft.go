@@ -56,8 +56,8 @@ func (d *Draft) Letter(rotationKey jws.Signer, now time.Time) (Letter, error) {
 	return Letter{ID: op.ID, Op: op.Name, Strand: d.strand, Object: string(op.Bytes())}, nil
 }
 
-// Pad adds a new passport's initial strands, and hides their number among decoys. The decoys are made with the given key. A
-// wallet with that key can later tell them from strands.
+// Pad adds a new passport's initial strands, and pads the list with decoys to hide how many strands there are. A wallet that has
+// decoyKey can later tell the decoys from the strands.
 func (d *Draft) Pad(decoyKey jws.PrivateKey, strands ...registry.Disclosure) error {
 	own, err := decoysOf(decoyKey)
 	if err != nil {

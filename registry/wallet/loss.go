@@ -23,7 +23,7 @@ type Loss struct {
 	Before, Now *registry.Replay
 
 	Operations []registry.Accepted // operations in Before that Now lacks
-	Unsaved    []registry.OpID     // later operations that Now lacks; the wallet has only their IDs
+	Unsaved    []registry.OpID     // operations noted after the saved proof that Now lacks; the wallet has only their IDs
 
 	id      registry.ID
 	kept    Kept
@@ -142,9 +142,9 @@ func (d Dir) setAside(id registry.ID, timelineNumber uint64) error {
 
 func (d Dir) lostProofs() string { return filepath.Join(string(d), "proofs", "lost") }
 
-// CheckAcceptedLoss compares a record's current proof with the record's newest proof in proofs/lost. It returns a Conflict error
-// if the owner must still sign a lost change again. Until the owner does so, clients that saw the lost change reject the record.
-// An unreadable proof is ignored.
+// CheckAcceptedLoss checks whether a Loss that the owner acknowledged with Wallet.Accept still needs repair. It compares the
+// record's current proof with its newest proof in proofs/lost, which is ignored if unreadable. The error's kind is Conflict if
+// the owner must still sign a lost change again. Until then, clients that saw the lost change reject the record.
 func (d Dir) CheckAcceptedLoss(id registry.ID, currentProof *proof.Answer) error {
 	if currentProof.Record(id).History() == nil {
 		return nil

@@ -40,9 +40,9 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	return FetchClosing(m.privateStrands, fetch)
 }
 
-// choose sets m.Discreet by calling m.Hide. It does so at most once, and only if a provider has accepted a private strand.
-// Leaving an acceptance behind has a cost: a gate never signs an acceptance for a private strand, so the holder must ask the
-// provider for a new one.
+// The method choose calls m.Hide to ask whether private strands' acceptances should stay in the old country, and sets m.Discreet.
+// It asks at most once, and only if a provider has accepted a private strand. Leaving an acceptance behind has a cost: a gate
+// never signs an acceptance for a private strand, so the holder must ask the provider for a new one.
 func (m *mover) choose(accepted []string) (err error) {
 	if m.Discreet || m.Hide == nil || len(accepted) == 0 {
 		return nil

@@ -176,8 +176,8 @@ func (m *mover) bring(ctx context.Context, closing Closing, arrival string) erro
 		return err
 	}
 
-	// Do not submit the arrival if the destination's entries differ from the passport's history. The destination might accept the
-	// passport, but could never serve a valid proof of it.
+	// Do not submit the arrival if the destination's log entries for the passport differ from those in the passport's history.
+	// The destination might accept the passport, but could never serve a valid proof of it.
 	refusal := registry.Errorf(registry.Conflict, "the passport %s has not arrived: the log of country %s has other entries of it "+
 		"than its history has, as after a restore from a backup. If that country has lost an earlier arrival, repeat that move",
 		m.ID, m.To)

@@ -23,8 +23,8 @@ type Proved struct {
 	Kept   Kept // the wallet's saved state before this proof
 	News   News
 
-	// Loss is set if a restore of the registry has lost changes that are recorded in the field Kept. Until those changes are
-	// signed again, Prove also returns an error.
+	// Loss is set if a restore of the registry has lost changes that the wallet had saved (see the field Kept). Until the lost
+	// changes are signed again, Prove also returns an error.
 	Loss *Loss
 
 	// Untimely is set if the proof is too old or too new according to this machine's clock. Accept and KeepKnown reject such a
@@ -124,7 +124,7 @@ func (w *Wallet) ProveAnyAge(ctx context.Context, c *client.Client, id registry.
 	return w.review(ctx, c, id, t)
 }
 
-// prove implements Prove. The "believed" parameter lists the registries whose keys are trusted on first use: see trustFor.
+// The method prove implements Prove. The "believed" parameter lists registries whose keys are trusted on first use: see trustFor.
 func (w *Wallet) prove(ctx context.Context, c *client.Client, id registry.ID, believed ...*client.Client) (Proved, error) {
 	t, err := w.fetchProof(ctx, c, id, believed)
 	if err != nil {

@@ -19,9 +19,8 @@ func (l *Loss) Repairable() bool {
 	return !l.ownerHasSigned() || !sameRecord(l.wanted(), l.Now.InForce()) || l.end() != nil
 }
 
-// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery counts as such a change even if
-// clients that saw the lost changes reject it. The lost changes may be a thief's, and a repair must not bring back
-// the thief's keys.
+// ownerHasSigned reports whether the owner has changed the record since the restore. A recovery (see recoveryKey) counts even if
+// clients that saw the lost changes reject it. Otherwise a repair would restore the lost changes, which may list a thief's keys.
 func (l *Loss) ownerHasSigned() bool { return l.needs.Owner == "" || l.recoveryKey() != "" }
 
 // recoveryKey returns the key with which the holder has recovered a passport since the restore, or "". A recovery here is an

@@ -161,9 +161,9 @@ func (w *Wallet) keepStrands(l Letter) error {
 	return nil
 }
 
-// The method later returns a Unix time after iat, and waits up to a second for the clock to reach that time. With a later iat, a
-// re-signed object differs from the original. Without the wait, a statement could be dated in the future, and the registry would
-// then reject the next statement as older.
+// The method later returns a Unix time after iat, so that an object that is signed again differs from the original. It waits up
+// to a second for the clock to reach that time. Without the wait, a statement could be dated in the future, and the registry
+// would then reject the next statement as older.
 func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 	if ahead := time.Unix(iat+1, 0).Sub(w.now()); ahead > 0 {
 		timeutil.Sleep(ctx, min(ahead, time.Second))
@@ -207,12 +207,12 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	return nil
 }
 
-// isFinal reports whether err proves that the registry has not accepted an object. The kinds Misdirected and Quota prove this
-// only if the object was not sent before.
+// isFinal reports whether err proves that the registry has not accepted an object. If the object was sent before, two kinds of
+// error prove nothing about the earlier attempt.
 //
-// Misdirected comes from another country's registry. The right registry may have accepted an earlier attempt.
+// Misdirected comes from another country's registry. The right registry may have accepted the earlier attempt.
 //
-// Quota may come from a rate limit on this client's address. The registry then rejects the request without checking whether an
+// Quota may come from a rate limit on this client's address. The registry then rejects the request without checking whether the
 // earlier attempt was accepted.
 func isFinal(err error, sentBefore bool) bool {
 	switch registry.KindOf(err) {

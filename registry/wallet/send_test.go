@@ -12,8 +12,7 @@ import (
 	"github.com/dcann/dcann/registry/client"
 )
 
-// If Send resubmits an object from the outbox and gets an error, the outcome is unknown, because an earlier attempt may have
-// succeeded.
+// Send resubmits an object from the outbox, and gets an error. An earlier attempt may still have succeeded.
 func TestOutcomeIsUnknownIfResendFails(t *testing.T) {
 	outbox, err := OpenOutbox(t.Context(), filepath.Join(t.TempDir(), "outbox"), func() {})
 	if err != nil {

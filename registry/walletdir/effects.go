@@ -96,8 +96,8 @@ func (inv *StrandInventory) PreviewEffects(planned registry.Content, strands ...
 	return inv.effects(inv.History.InForce(), planned, inv.RegistryHasAllKnownStrands())
 }
 
-// The method effects compares op with the record that preceded it. If the "complete" parameter is true, all unrecognised digests
-// in that record are decoys.
+// The method effects describes how op changes the record "before". If the parameter "complete" is true, the inventory knows all
+// of that record's strands, so any other digest is a decoy.
 func (inv *StrandInventory) effects(before *registry.Record, op registry.Content, complete bool) (e OperationEffects) {
 	l := inv.History.Lineage()
 	switch op.Act {

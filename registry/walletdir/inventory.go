@@ -17,7 +17,7 @@ import (
 // This file tracks the strands of one record. Other files use the StrandInventory to describe an operation's effects, replace
 // decoys with strands, and prepare changes for offline signing.
 
-// StrandInventory holds the current and past strands of one record that this device knows. It needs no Owner.
+// StrandInventory holds the current and past strands of one record that this device knows. The wallet need not be set up.
 type StrandInventory struct {
 	History *registry.Replay
 
@@ -86,7 +86,7 @@ func (inv *StrandInventory) signed(digest registry.Digest) bool {
 // HasFetchedPrivateStrands reports whether FetchPrivateStrands has succeeded.
 func (inv *StrandInventory) HasFetchedPrivateStrands() bool { return inv.stated != nil }
 
-// RegistryHasAllKnownStrands reports whether FetchPrivateStrands has succeeded, and has returned every current strand that this device knows.
+// RegistryHasAllKnownStrands reports whether FetchPrivateStrands has returned every current strand that this device knows.
 func (inv *StrandInventory) RegistryHasAllKnownStrands() bool {
 	return inv.stated != nil && !slices.ContainsFunc(inv.CurrentStrands(), func(d registry.Disclosure) bool {
 		_, stated := inv.stated[d.Digest]

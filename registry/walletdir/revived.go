@@ -22,7 +22,7 @@ func CheckOldRecoverySheetIsInvalid(history *registry.Replay, dir wallet.Dir) er
 		history.InForce().Rotation[0]))
 }
 
-// StrongestKeyLostInRestore returns the passport's new strongest key if a restore has lost the change that added that key. It
+// StrongestKeyLostInRestore returns the key that had replaced the passport's strongest key, if a restore has lost that change. It
 // returns "" if CheckOldRecoverySheetIsInvalid would succeed.
 func StrongestKeyLostInRestore(history *registry.Replay, dir wallet.Dir) jws.Multikey {
 	if dir == "" || history == nil || history.Lineage().Kind != registry.Passport || history.InForce() == nil {

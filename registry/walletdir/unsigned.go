@@ -125,8 +125,8 @@ func (u UnsignedChange) Sign(rotationKey jws.Signer, sendTime time.Time) (*regis
 	return op, history.Check(op, max(registry.MillisOf(sendTime), history.Lineage().Updated))
 }
 
-// draftAt returns the draft after setting its key retirement times to the signing time. The original times date from when the
-// draft was prepared. Keeping them would backdate the retirements, and a backdated retirement declares the key stolen.
+// draftAt returns the draft, with the keys that it retires marked as retired at the signing time. Their original retirement time
+// is when the draft was prepared. Keeping it would backdate the retirement, and a backdated retirement declares the key stolen.
 func (u UnsignedChange) draftAt(at time.Time) *wallet.Draft {
 	if !RetiresKeyAtIssueTime(u.Draft.Content) {
 		return u.Draft

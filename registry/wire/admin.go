@@ -31,8 +31,8 @@ type Overrule struct {
 	Witness string `json:"witness"` // the witness's name in the trust file, or OverruleBackups
 }
 
-// OverruleBackups is a special value for Overrule.Witness that names no witness. It overrides a voter's finding that the backup
-// files contain newer writes than the voter's own data.
+// OverruleBackups is a value for Overrule.Witness that names no witness. It lifts the hold on a voter that has found newer writes
+// in its backup files than in its own data.
 const OverruleBackups = "backups"
 
 // Join adds a running node to the cluster. The node becomes a voter once it has caught up, unless it is a replica.
@@ -80,7 +80,7 @@ type Overview struct {
 	Warnings        []string `json:"warnings,omitempty"`
 	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
 
-	// NoWitness is a copy of the no-witness warning, if Warnings contains that warning.
+	// NoWitness repeats the warning that no witness is configured, if Warnings contains it.
 	NoWitness string `json:"noWitness,omitempty"`
 
 	// Notes are findings that may be intentional, or that are harmless by themselves.
@@ -105,7 +105,7 @@ type Overview struct {
 	LastBackup  *RecordedBackup `json:"lastBackup,omitempty"`
 	LastChanges *RecordedBackup `json:"lastChanges,omitempty"`
 
-	// LastRestore is absent unless a restore or a recovery has ended a log of this registry.
+	// LastRestore is absent unless the registry has started a new log after a restore or a recovery.
 	LastRestore *RestoreLoss `json:"lastRestore,omitempty"`
 }
 

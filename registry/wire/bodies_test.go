@@ -140,7 +140,6 @@ func TestFailedResolutionHasNullDocument(t *testing.T) {
 	}
 }
 
-// TestTimeFormatMatchesStandardLibrary compares this package's time formatting with package time's, and checks the round trip.
 func TestTimeFormatMatchesStandardLibrary(t *testing.T) {
 	t.Parallel()
 

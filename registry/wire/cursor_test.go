@@ -37,7 +37,7 @@ func TestCursorCanBeFormattedAndParsed(t *testing.T) {
 	}
 }
 
-// Cursors are ordered by timeline number and then by position, with "start" before all others.
+// The cursor "start" comes before all others.
 func TestCursorsAreOrderedByTimelineThenPosition(t *testing.T) {
 	t.Parallel()
 	order := []Cursor{{}, CursorAt(0, 0), CursorAt(0, 9), CursorAt(1, 0), CursorAt(1, 5), CursorAt(2, 3)}
@@ -50,7 +50,6 @@ func TestCursorsAreOrderedByTimelineThenPosition(t *testing.T) {
 	}
 }
 
-// ParseCursor accepts only the canonical spelling of each Cursor.
 func FuzzCursor(f *testing.F) {
 	for _, s := range []string{"start", "0", "17", "1795000000000.17", "0.1", "1.", "9223372036854775807"} {
 		f.Add(s)

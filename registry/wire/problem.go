@@ -24,8 +24,8 @@ const ProblemBase = "https://dcann.org/problems/"
 // path that does not exist.
 const TypeBlank = "about:blank"
 
-// The variable kinds is the only table of error kinds and their HTTP statuses. It is used in both directions. To map a status to
-// a kind, the first matching row wins.
+// The table "kinds" is the only mapping between error kinds and HTTP statuses. If several kinds share a status, that status maps
+// back to the first of them.
 var kinds = []struct {
 	kind   registry.Kind
 	status int
