@@ -88,7 +88,7 @@ func (r *release) libraryVersion() (string, error) {
 
 func isVersion(v string) bool { return v != "" && semver.Canonical(v) == v }
 
-// highest returns the highest version among tags, or "".
+// highest returns the highest semantic version in a whitespace-separated list of git tags, or "" if there is none.
 func highest(tags string) (version string) {
 	for tag := range strings.FieldsSeq(tags) {
 		if isVersion(tag) && semver.Compare(tag, version) > 0 {

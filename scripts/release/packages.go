@@ -119,7 +119,7 @@ func (r *release) stage(info *nfpm.Info, format string, all []file) error {
 	return err
 }
 
-// scriptValues returns a replacer that fills the units, their users and their directories into the package scripts.
+// scriptValues returns a replacer for the placeholders in the package scripts: the units, their users and their directories.
 func (r *release) scriptValues() *strings.Replacer {
 	var users, dirs, backupUnits []string
 	for _, u := range r.units {

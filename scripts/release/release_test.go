@@ -137,8 +137,7 @@ func TestImporterRunsFromItsTarball(t *testing.T) {
 	}
 }
 
-// Links 4 and 5 lead to files that are not packaged, so they are rewritten to the repository. The others stay as they
-// are.
+// In the test page, links [4] and [5] lead to files that are not packaged, so only they must be rewritten.
 func TestLinksToUnpackagedFilesPointToRepository(t *testing.T) {
 	r := release{work: t.TempDir(), commit: "abc"}
 	if err := os.CopyFS(r.source(), fstest.MapFS{
@@ -247,7 +246,7 @@ func TestRoffEscapesHelpText(t *testing.T) {
 }
 
 // The package must refuse to install while the shared user "dcann" owns a server's files. The package runs each server as its own
-// user, so that server could not open its files and would fail to start. Shell functions fake the user management commands.
+// user, which could not open those files, so the server would not start. Shell functions fake the user management commands.
 func TestPreinstallScriptFailsIfServersShareAUnixUser(t *testing.T) {
 	const fakes = `getent() { case " $KNOWN " in *" $2 "*) ;; *) return 2 ;; esac; }
 		groupadd() { :; }

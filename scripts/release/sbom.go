@@ -142,7 +142,7 @@ func (c component) entry() cdx.Component {
 	return e
 }
 
-// sbom returns the components of a program as CycloneDX.
+// sbom returns the program's software bill of materials, in CycloneDX format.
 func (r *release) sbom(t target, program []byte, all []component) ([]byte, error) {
 	self := all[0].entry()
 	self.Type = cdx.ComponentTypeApplication

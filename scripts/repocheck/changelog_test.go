@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// firstGroups returns the first group of each match of pattern in text.
+// firstGroups returns the first capture group of each match of pattern in text.
 func firstGroups(pattern, text string) []string {
 	var groups []string
 	for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(text, -1) {
@@ -26,7 +26,7 @@ func nextRelease(t *testing.T) int {
 	return len(firstGroups(`(?m)^([0-9a-f]{40})`, e2e.ReadFile(t, "scripts/released/commits"))) + 1
 }
 
-// releaseRow matches a row of the table of releases, and captures the N of its first and last release.
+// releaseRow matches a row of the manual's release table. It captures N from the row's first and last version, each 0.N.0.
 var releaseRow = regexp.MustCompile(`(?m)^\| \d+ \| 0\.(\d+)\.0 \| 0\.(\d+)\.0 \|$`)
 
 // Each version that "dcann version" can print must be in exactly one row of the manual's release table.

@@ -45,7 +45,7 @@ func readLayers(t *testing.T) layers {
 	return all
 }
 
-// longestMatch returns the longest path in the map that contains the named package, or "".
+// longestMatch returns the longest key of paths that is the named package or one of its parent directories, or "".
 func longestMatch[V any](paths map[string]V, name string) (longest string) {
 	for path := range paths {
 		if below(name, path) && len(path) > len(longest) {

@@ -48,7 +48,7 @@ func TestManualIndexLinksToEveryPage(t *testing.T) {
 	}
 }
 
-// TestEveryRouteIsDocumented checks that the table of routes has every path of openapi.yaml.
+// TestEveryRouteIsDocumented checks that the manual's table of routes lists every path of openapi.yaml.
 func TestEveryRouteIsDocumented(t *testing.T) {
 	t.Parallel()
 	page := e2e.ReadFile(t, "docs/reference/http.md")

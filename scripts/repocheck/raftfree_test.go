@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// Servers other than a node must get their lock, listener and logger without importing Raft or Echo.
+// Servers other than a node must not import Raft or Echo, even through the shared code for locking, listening and logging.
 func TestOnlyNodesImportRaft(t *testing.T) {
 	t.Parallel()
 	packages := readImportGraph(t, e2e.RepoRoot())

@@ -25,7 +25,7 @@ func commands(t *testing.T, v version) surface {
 	return found
 }
 
-// addCommand adds a command and all commands below it.
+// addCommand adds a command and all its subcommands, at any depth.
 func (s surface) addCommand(t *testing.T, program, name string) {
 	command := item{owner: name, what: "command"}
 	if s[command] {

@@ -48,7 +48,8 @@ func TestRemovalsHaveUpgradeSteps(t *testing.T) {
 	}
 }
 
-// comparing returns a function that calls "read" on both versions, and returns the items that only the old version has.
+// comparing turns a function that reads one version's surface into a function that compares two versions. The comparison returns
+// the items that only the old version has.
 func comparing(read func(*testing.T, version) surface) func(t *testing.T, before, after version) []item {
 	return func(t *testing.T, before, after version) []item {
 		promised := read(t, before)
@@ -72,7 +73,6 @@ func previousVersion(t *testing.T) version {
 	return version{name: release.String(), tree: tree, program: program}
 }
 
-// read returns the text of one of the version's files.
 func (v version) read(t *testing.T, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(v.tree, name))

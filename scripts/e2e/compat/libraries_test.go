@@ -49,7 +49,7 @@ func removedFromLibraries(t *testing.T, before, after version) []item {
 	return append(removals, removedFromGo(t, before, after, goPackages)...)
 }
 
-// namesIn returns the surface of a library from a list of dotted names.
+// namesIn returns a library's surface, given a whitespace-separated list of names such as Strand.Endpoint.
 func namesIn(library, list, what string) surface {
 	found := surface{}
 	for dotted := range strings.FieldsSeq(list) {

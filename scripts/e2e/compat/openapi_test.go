@@ -13,7 +13,7 @@ import (
 
 type object = map[string]any
 
-// openAPI is a whole OpenAPI file.
+// openAPI is a decoded OpenAPI document.
 type openAPI object
 
 // routes returns the routes of all OpenAPI files, with their parameters, requests and successful responses. Whether a server

@@ -10,7 +10,7 @@ import (
 
 // This file turns the output of commands and servers into items.
 
-// addJSON adds the members of the JSON values at the start of text, with their types. It returns the first value.
+// addJSON parses JSON values from text until one fails to parse, and adds their members and types. It returns the first value.
 func (s surface) addJSON(owner, text string) (first any) {
 	values := json.NewDecoder(strings.NewReader(text))
 	for {

@@ -55,7 +55,7 @@ func (s *step) add(span string) {
 	route, _, _ := strings.Cut(span, "?")
 	s.terms = append(s.terms, span, route)
 
-	// Only a full command counts: "gate restore" does not name the command "gate".
+	// Find the leading words that form a command. "gate restore" does not count as a mention of the command "gate".
 	words := strings.Split(span, " ")
 	length := slices.IndexFunc(words, func(word string) bool { return !subcommand.MatchString(word) })
 	if length < 0 {
@@ -103,7 +103,7 @@ func containsAny(texts, wanted []string) bool {
 	return slices.ContainsFunc(wanted, func(text string) bool { return slices.Contains(texts, text) })
 }
 
-// spelling returns a text that an upgrade step can use to name i.
+// spelling returns the backquoted text with which an upgrade step can name the item i.
 func spelling(i item) string {
 	switch {
 	case i.name == "":

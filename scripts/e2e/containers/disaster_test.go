@@ -35,9 +35,9 @@ func found(o *operator) {
 	o.wantProof()
 }
 
-// awaitFoundersVotes polls until all members are voters, because no dcann command waits for that: "dcann cluster found" returns
-// as soon as its own node is ready, and "dcann cluster status --check" passes even if a node missed the first election and joined
-// as a non-voter.
+// awaitFoundersVotes polls until all members of the new cluster are voters. No dcann command waits for that state. "dcann cluster
+// found" returns as soon as its own node is ready. "dcann cluster status --check" passes even if a node missed the first election
+// and joined as a non-voter.
 func (o *operator) awaitFoundersVotes() {
 	o.t.Helper()
 	allVote := o.on("node-0", "cluster status -o json | jq -e '.nodes | all(.voter)'")
@@ -84,7 +84,7 @@ func (o *operator) awaitChangeFile() {
 }
 
 func loseAllAndRestore(o *operator) {
-	o.createPassports(10) // after the full backup
+	o.createPassports(10) // the full backup lacks these, so they must come from a change file
 	o.awaitChangeFile()
 	o.shell(o.engine.deleteVolumes)
 

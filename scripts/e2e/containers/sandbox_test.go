@@ -85,8 +85,8 @@ func rerunInSandbox(t *testing.T, e engine) {
 	}
 }
 
-// checkSandbox fails if an engine could reach the network, or change the machine's cgroups or kernel settings. It also
-// checks Podman's bridge.
+// checkSandbox fails if an engine could reach the network, or change the machine's cgroups or kernel settings. With Compose, it
+// also runs the script reachBucketAfterRemoval to check Podman's network bridge.
 func checkSandbox(o *operator) {
 	if routes := o.shell("ip route show default"); routes != "" {
 		o.t.Fatalf("the sandbox has the default route %q, want none", routes)

@@ -15,8 +15,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// This file has the registry's clients.
-
 // trafficRetry is long enough for an election, but shorter than the 30 s for which DNS may return a stale address.
 const trafficRetry = 10 * time.Second
 

@@ -157,9 +157,9 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 	return rogue.Must(strconv.ParseFloat(found[1], 64))
 }
 
-// besideCountry measures lookups of the given passports while the last country is faulty. To cause the fault, it sends the signal
-// to that country's node. As background load, it looks up 50 unknown passports per second in that country. It returns the given
-// passports' lookup rate with a warm cache, and their median latency without a cache.
+// besideCountry measures how one faulty country affects lookups in the others. It sends the given signal to the last country's
+// node, and looks up 50 unknown passports per second in that country. Meanwhile it measures the passports in "hot": it returns
+// their lookup rate with a warm cache, and their median latency without a cache.
 func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time.Duration) (rate, ms float64) {
 	c := n.countries[9]
 	c.nodes[0].Signal(signal)

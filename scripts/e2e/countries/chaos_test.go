@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// attack is one chaos run. The first country rotates its log key, the second is restored from a backup, the third serves false
-// proofs, and the fourth leaves the root zone.
+// attack holds the state of one chaos run. In the run, the first country rotates its checkpoint key, the second is restored from
+// a backup, the third serves false proofs, and the fourth leaves the root zone.
 type attack struct {
 	*network
 	liar      *liar
@@ -193,7 +193,7 @@ func (a *attack) relocate(p *person, to *country) {
 	a.move(p, to)
 }
 
-// newTraveller makes a passport with a history of more than a MiB, which arrives in several pages.
+// newTraveller creates a passport whose history exceeds one MiB, so that fetching the history takes several pages.
 func (a *attack) newTraveller() *person {
 	p := newPerson(a.countries[0], a.countries[0].vault)
 	_, err := p.home.client.Submit(a.Ctx, p.signed[0].Bytes())

@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// coldBatches prints three medians: the latency and the CPU time of a cold batch, and the latency without verification.
+// coldBatches measures batch lookups with an empty resolver cache. It prints the median latency and CPU time, and for comparison
+// the median latency of unverified requests to the nodes.
 func coldBatches(n *network, passports, rounds int) {
 	ids := n.tenCountries(min(passports, wire.MaxResolve))
 	took := make([]float64, rounds)

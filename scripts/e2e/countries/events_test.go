@@ -159,7 +159,6 @@ func (a *attack) checkEvidence() {
 	}
 }
 
-// awaitOK waits until url responds with status 200.
 func (n *network) awaitOK(url string) {
 	n.until(url, func() error {
 		_, err := probe.ReadOKBody(direct.Get(url))

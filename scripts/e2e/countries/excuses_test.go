@@ -41,7 +41,7 @@ type excuse struct {
 	lifted bool // the board is lifting the suspension, so lookups may fail or succeed
 }
 
-// excuses is safe for concurrent use.
+// excuses records the excuses of a run. It is safe for concurrent use.
 type excuses struct {
 	mu   sync.Mutex
 	list []excuse
@@ -97,7 +97,8 @@ func (s situation) has(since time.Time, countries []registry.Country, causes ...
 	})
 }
 
-// hit is like situation.has, for the countries in which the passport has lived since the given time.
+// hit reports whether any of the causes has affected the passport since the given time. It calls situation.has with each country
+// in which the passport has lived since then.
 func (s situation) hit(since time.Time, causes ...cause) bool {
 	var homes []registry.Country
 	for _, op := range slices.Backward(s.history) {
@@ -146,8 +147,8 @@ func (s situation) excusesFollower(e *registry.Error, last answer) bool {
 	return inOutage && changed
 }
 
-// excusesWithholding reports whether a response may lack the strand's endpoint. The second argument is the last response that
-// included the endpoint.
+// excusesWithholding reports whether the response "got" may lack the strand's endpoint. The argument "whole" is the last response
+// that included the endpoint.
 func (s situation) excusesWithholding(got, whole answer) bool {
 	strand := got.record.Strands[0]
 	proved := whole.asOf()

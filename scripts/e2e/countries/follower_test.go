@@ -22,8 +22,9 @@ func (n *network) resolvers() []*process {
 	return []*process{n.resolver, n.follower}
 }
 
-// compareResolvers looks up an unchanged passport at both resolvers. The follower must renew the proof without a fetch, and the
-// plain resolver must fetch the passport again. Nothing else may request records from the second country meanwhile.
+// compareResolvers checks that following the logs saves requests. Both resolvers must renew the proof of an unchanged passport:
+// the follower from the log alone, and the plain resolver by fetching the passport again. The check counts the second country's
+// record requests, so nothing else may request records from that country meanwhile.
 func (a *attack) compareResolvers() {
 	unchanged := a.people[4] // this person's provider is in the same country
 	neighbour := a.people[1]

@@ -64,7 +64,7 @@ func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff tim
 	return nil
 }
 
-// showsOrWithholds reports whether a strand has exactly this endpoint, or is withheld for a "country-" reason.
+// showsOrWithholds reports whether a strand has exactly this endpoint, or is withheld with a reason that begins with "country-".
 func showsOrWithholds(s wire.Strand, endpoint string) bool {
 	withheld := s.Endpoint == nil && strings.HasPrefix(string(s.Withheld), "country-")
 	return withheld || slices.Equal(s.Endpoint, []string{endpoint})

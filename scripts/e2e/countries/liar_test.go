@@ -39,7 +39,7 @@ func (n *network) newLiar(c *country) *liar {
 	return l
 }
 
-// endpoints returns flags for "dcann zone entry", with a path for each node.
+// endpoints returns --endpoint flags for "dcann zone entry". Each flag has the proxy's URL for one of the country's nodes.
 func (l *liar) endpoints() (flags string) {
 	for i := range l.of.nodes {
 		flags += fmt.Sprintf(" --endpoint %s/%d", l.URL, i)

@@ -67,7 +67,8 @@ func (l *lookups) watch(c *country) {
 
 func (l *lookups) stop() { l.over.Store(true) }
 
-// lookUp returns an error only for a wrong result. A stale result counts as a failed lookup.
+// lookUp looks the passport up once. It returns an error only for a wrong result, and records a failed or stale lookup in
+// w.failure.
 func (w *watcher) lookUp() error {
 	got := answer{asked: time.Now()}
 	res, body, failure := get(w.resolver.url() + wire.RecordPath(w.person.id) + "?consistency=linearizable")
@@ -115,9 +116,9 @@ func (w *watcher) recordResult(got answer) {
 	w.failure = nil
 }
 
-// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. A resolver
-// with the default zone refresh interval may take a minute to learn of a new country. await therefore skips that resolver's
-// watcher of a new country until the watcher has had its first result.
+// await waits until each watcher has seen the passport's newest operation, in a lookup that started after this call. It makes one
+// exception, because the default resolver may take a minute to learn of a new country from the root zone. A watcher of a new
+// country at that resolver is skipped until it has had its first result.
 func (l *lookups) await() {
 	since := time.Now()
 	for _, w := range l.watchers {

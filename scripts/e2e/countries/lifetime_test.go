@@ -148,7 +148,7 @@ func (f *lifetime) admit(quorum string) {
 	}
 }
 
-// await waits until a GET succeeds, and its body has this text.
+// await waits until a GET of url succeeds with a body that contains text.
 func (f *lifetime) await(url, text string) {
 	f.until(fmt.Sprintf("%s shows %q", url, text), func() error {
 		res, body, err := get(url)
@@ -193,8 +193,8 @@ func (f *lifetime) currentLogs() (keys []string) {
 	return keys
 }
 
-// publishOverlappingEntries generates two zone entries before the board publishes either. Publishing one must not undo the
-// other's change, or remove the witness.
+// publishOverlappingEntries generates two zone entries, each with a different change, before the board publishes either.
+// Publishing the second entry must not undo the first entry's change, or remove the witness.
 func (f *lifetime) publishOverlappingEntries() {
 	f.Run("key new --out xa/stolen.pem")
 	contact := f.entry("--contact desk")

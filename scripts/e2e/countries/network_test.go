@@ -85,7 +85,7 @@ func (n *network) add(name, format string, args ...any) *process {
 	return p
 }
 
-// The method cosigner adds a witness or an auditor, and returns KEY@URL.
+// The method cosigner adds a witness or an auditor, and returns its public key and address in the form KEY@URL.
 func (n *network) cosigner(command, owner string) string {
 	n.Run("key new --out %s.pem", owner)
 	key := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", owner)
@@ -161,7 +161,6 @@ var direct = &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{M
 
 var clientOptions = client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable}
 
-// get sends a GET request, and returns the response and its body.
 func get(url string) (*http.Response, []byte, error) { return probe.ReadResponse(direct.Get(url)) }
 
 // The method shows waits until every resolver's response for the record contains all the given texts.

@@ -88,7 +88,7 @@ func (p *person) history() []signed {
 	return slices.Clone(p.signed)
 }
 
-// The method accept makes the vault accept the passport's strand. The last argument is the vault's country.
+// The method accept submits the provider's acceptance of p's strand. The argument "of" is the provider's country.
 func (n *network) accept(p *person, of *country) {
 	said := rogue.Must(registry.AcceptanceContent{Iss: p.vault.id, Sub: p.id, Strand: p.strand.Digest, Accepted: new(true),
 		Iat: time.Now().Unix()}.Sign(p.vault.sign, "sign")).Compact()

@@ -60,7 +60,7 @@ func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federa
 	return entry
 }
 
-// listed is how many log keys, or extra accreditation keys, the test keeps in a country's zone entry.
+// listed is the most log keys, or extra accreditation keys, that the test keeps in a country's zone entry.
 const listed = 15
 
 func newest[T any](list []T, next T) []T { return append(list[max(0, len(list)-listed+1):], next) }

@@ -25,7 +25,7 @@ type blobs interface {
 	each(ctx context.Context, change func([]byte) (_ []byte, changed bool)) error
 }
 
-// directory holds blobs as files.
+// directory implements blobs for a gate that stores files on disk.
 type directory string
 
 func (d directory) each(_ context.Context, change func([]byte) ([]byte, bool)) error {
@@ -44,7 +44,7 @@ func (d directory) each(_ context.Context, change func([]byte) ([]byte, bool)) e
 	return err
 }
 
-// bucket holds blobs as S3 objects below a prefix.
+// bucket implements blobs for a gate that stores files in S3, below a prefix.
 type bucket struct {
 	client *minio.Client
 	prefix string

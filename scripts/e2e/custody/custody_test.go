@@ -25,10 +25,10 @@ var (
 	only   = flag.String("scene", "", "play only the scenes with this text in their names")
 )
 
-// mutant is the product with one function disabled. The harness must notice that.
+// mutant is a build of dcann with one function disabled. The harness must detect the resulting bug.
 type mutant struct {
 	name, file string
-	function   string // the first line of the function
+	function   string // the line of source code that declares the function to disable
 	scenes     string // a substring that selects the scenarios which the mutant must fail
 	reason     reason // the expected failure reason
 }

@@ -23,7 +23,7 @@ type strand struct {
 	moving     *vault // the destination of the strand's unfinished move
 	finishWith string // an extra flag that is needed to finish the move
 	files      map[string]*file
-	// sent holds every uploaded content. It is used to recognise unacknowledged appends and conflict copies.
+	// sent holds the digest of every upload. An audit uses it to recognise unacknowledged appends and conflict copies.
 	sent map[digest]bool
 }
 
@@ -55,7 +55,7 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 	a := r.breakpoint
 	r.breakpoint = nil
 	attempt := func() result {
-		if r.onlyDevice == "" { // keep the same gate while a command is held at a breakpoint
+		if r.onlyDevice == "" { // the gate must not change while another command waits at a breakpoint
 			r.database.serving.Store(pick(r, r.database.gates))
 		}
 		res := r.tryWithBreakpoint(a, who, format, args...)
@@ -141,7 +141,7 @@ func (r *run) delete(s *strand) {
 }
 
 func (r *run) deleteFile(s *strand, name string) {
-	if s.at == s.moving { // already at the new vault; without the flag, the move would stop to ask if the file was lost
+	if s.at == s.moving { // the move has already switched vaults, and would stop to ask whether this file was lost
 		s.finishWith = "--keep-deleted"
 	}
 	r.act("delete", s, func(res result) { s.add(name, absent, res) }, r.device(), "vault rm --yes %s/%s", s.name, name)

@@ -12,7 +12,6 @@ import (
 
 // This file decides whether the content found in a file is explained by the writes that the run has made.
 
-// reason is the kind of a failure.
 type reason string
 
 const (
@@ -69,7 +68,8 @@ func (f *file) judge(found digest) (*write, *failure) {
 			return w, nil
 		}
 
-		// As the manual says, a move keeps a file's last version if it cannot distinguish a deletion from a loss.
+		// Skip writes that are not durable. Also skip a delete during a move: as the manual says, a move keeps a file's last
+		// version if it cannot distinguish a deletion from a loss.
 		if !w.acked || w.lost || w.content == absent && w.inMove {
 			continue
 		}

@@ -86,7 +86,6 @@ func (r *run) report(failed *failure) string {
 	return fmt.Sprintf("%s\n%s\n\nseed %d: %v", logs, strings.Join(r.history, "\n"), *seed, failed)
 }
 
-// result is the outcome of one command.
 type result struct {
 	out, stderr  string
 	code         int // the exit status; -1 if the command was killed
@@ -135,7 +134,7 @@ func (r *run) do(who, format string, args ...any) string {
 // retry repeats the callback until it succeeds. A usage error fails the run at once.
 func (r *run) retry(attempt func() result) (res result) {
 	r.await(func() error {
-		if res = attempt(); res.code == 2 { // usage error
+		if res = attempt(); res.code == 2 {
 			r.must(res.err())
 		}
 		return res.err()
@@ -143,5 +142,5 @@ func (r *run) retry(attempt func() result) (res result) {
 	return res
 }
 
-// device returns one of the holder's two devices.
+// device returns r.onlyDevice if it is set, and otherwise one of the holder's two devices at random.
 func (r *run) device() string { return cmp.Or(r.onlyDevice, pick(r, []string{"laptop", "phone"})) }

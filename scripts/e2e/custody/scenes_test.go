@@ -344,8 +344,8 @@ func (r *run) rollBackStore(v *vault) {
 }
 
 // moveAway moves a strand out of a vault whose store is about to be rolled back. One device issues a grant, and the other device
-// replaces that grant during the move. The companies switch to the new vault at once, because after the rollback the old vault
-// could no longer refer them to the replacement grant.
+// replaces that grant during the move. Each company then reads at once, which refers it to the new vault and the replacement
+// grant. After the rollback, the old vault could not make that referral.
 func (r *run) moveAway(s *strand) {
 	devices := pick(r, [][2]string{{"laptop", "phone"}, {"phone", "laptop"}})
 	r.onlyDevice = devices[0]

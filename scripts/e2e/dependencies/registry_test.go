@@ -85,7 +85,7 @@ func wrongDNSAnswer(t *testing.T) fault {
 			if err := expect("200 ", lookUp()); err != nil {
 				return err
 			}
-			return expect(`200 ok\s*$`, readyz(address)) // /readyz would report a stale response
+			return expect(`200 ok\s*$`, readyz(address)) // /readyz reveals a failed fetch, which the cache may hide
 		},
 		inject: func() { backendDown.Store(true) },
 		health: func() string {

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// bin is the directory of the dcann binary. Every user may run it.
+// bin is the directory of the dcann binary. Every Unix user may run the binary.
 var bin string
 
 func TestMain(m *testing.M) {
@@ -53,7 +53,6 @@ func needTools(t *testing.T, names ...string) {
 	}
 }
 
-// The function try runs a command in a directory, and returns its output.
 func try(dir string, args ...string) (string, error) {
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Dir = dir

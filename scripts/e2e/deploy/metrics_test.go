@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// prometheus is the URL of a Prometheus.
+// prometheus is the base URL of a Prometheus server.
 type prometheus string
 
 // watchPrograms starts one server of each kind, and a Prometheus that scrapes them and evaluates the shipped rules.
@@ -98,8 +98,8 @@ func (p prometheus) expectNone(expr string) error {
 	return err
 }
 
-// These patterns extract the parts of a PromQL expression. The pattern named "shown" matches the labels that a summary or a
-// legend displays.
+// These patterns extract the parts of a PromQL expression. The pattern named "shown" instead matches the label placeholders in an
+// alert's summary or a panel's legend.
 var (
 	selector = regexp.MustCompile(`\b(up|(?:dcann|process|go)_\w+)\b(?:\{([^}]*)\})?`)
 	matcher  = regexp.MustCompile(`(\w+)(=~|!~|!=|=)"([^"]*)"`)

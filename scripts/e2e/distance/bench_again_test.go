@@ -15,7 +15,7 @@ import (
 // machine a batch's prefetched proofs would expire before they are used.
 const shortRefresh = 5 * time.Second
 
-// A reprover is a resolver that has already verified all its passports once.
+// A reprover is a resolver that has already verified all its passports once, with the measured costs of verifying them again.
 type reprover struct {
 	*bench
 	resolver *distance.Server

@@ -58,7 +58,7 @@ func (b *bench) commands() {
 		fmt.Sprintf("%.1f s against %.1f s", median(ours), median(theirs)))
 }
 
-// byTurns calls measureAt for each of two sites in every round, and returns the two series.
+// byTurns measures at two sites alternately, once per round at each. It returns each site's measurements.
 func (b *bench) byTurns(sites []*distance.Site, measureAt func(*distance.Site) float64) (ours, theirs []float64) {
 	for range b.rounds {
 		ours = append(ours, measureAt(sites[0]))
@@ -71,7 +71,7 @@ func (b *bench) asHolder(site *distance.Site, format string, args ...any) {
 	site.Run("%s --registry %s"+distance.ZoneFlags, fmt.Sprintf(format, args...), b.country.URL())
 }
 
-// registerShop registers a company that may request dataClass. It runs at the registry's site, since it is not measured.
+// registerShop registers a company that may request dataClass. The set-up is not measured, so it runs at the registry's site.
 func (b *bench) registerShop() registry.ID {
 	site := b.country.Site
 	site.Run("key new --out shop.pem")

@@ -19,7 +19,7 @@ type costs struct {
 	memory []float64 // the resolver's peak memory, in MiB
 }
 
-// contender is the world and the results of one of the two compared binaries.
+// contender is one of the two compared binaries, with its simulated world and its measurements.
 type contender struct {
 	*bench
 	ids           []registry.ID
@@ -104,7 +104,7 @@ func costDetails(ours, theirs costs) string {
 		median(ours.micros), median(theirs.micros), median(ours.memory), median(theirs.memory))
 }
 
-// medianRatio returns the median of the rounds' ratios.
+// medianRatio divides our measurement by theirs for each round, and returns the median.
 func medianRatio(ours, theirs []float64) float64 {
 	ratios := make([]float64, len(ours))
 	for i := range ratios {

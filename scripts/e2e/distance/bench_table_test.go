@@ -74,7 +74,7 @@ func (b *bench) freshTables() {
 
 func (b *bench) followFlag() string { return "--follow " + string(b.country.Code) }
 
-// newTableKeeper fills a table as fast as the machine can, and pauses the company.
+// newTableKeeper fills a customer table as fast as the machine allows, and then pauses the company's resolver and worker.
 func (b *bench) newTableKeeper(customers []registry.ID) *tableKeeper {
 	log.Println("    filling a table of", len(customers))
 	k := &tableKeeper{customers: customers, resolver: b.country.Site.StartResolver(b.followFlag())}

@@ -57,7 +57,7 @@ func BenchmarkFollow(b *testing.B) {
 	b.Run("polls", inTwoWorlds(comparePolls))
 }
 
-// bench is the world of one sub-benchmark. Only its first country is measured and receives writes.
+// bench holds the settings and the simulated world of one sub-benchmark. Only the first country is measured and receives writes.
 type bench struct {
 	settings
 	*distance.World
@@ -104,7 +104,6 @@ func inWorld(t testing.TB, program string, roundTrip time.Duration, part func(*b
 	})
 }
 
-// seconds returns how long f takes.
 func seconds(f func()) float64 {
 	began := time.Now()
 	f()

@@ -36,8 +36,9 @@ func (r *run) cachedChanges() {
 	}
 }
 
-// unchangedAnswers looks up a passport that both resolvers last fetched before the idle minute. Only the plain resolver may query
-// the registry, and both results must be recent. No other server requests records from xc, so the request counts are exact.
+// unchangedAnswers looks up a passport that both resolvers last fetched before the idle minute. Both results must be recent, but
+// the resolver that follows the logs must send no request to the registry. The request counts are exact, because no other server
+// requests records from the country xc.
 func (r *run) unchangedAnswers(quietSince time.Time) {
 	c := r.Countries[2]
 	person := r.people[2][0]

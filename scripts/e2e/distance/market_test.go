@@ -91,7 +91,7 @@ func (r *run) addConnector() {
 	site.Run("connector init --dir connector --name Shop --url %s --scope purchases --redirect-uri %s --registry %s"+ZoneFlags,
 		connectorURL, callbackURL, home.URL())
 
-	// Make the shop request the strand's files by data class, instead of monthly records by shape.
+	// By default, the connector requests monthly records of a given shape. Make it request the strand's files by data class.
 	const file = "connector/connector.yaml"
 	settings := regexp.MustCompile(`\{shape: .*\}`).ReplaceAllString(r.readFile(file), "{class: "+dataClass+"}")
 	r.WriteFile(file, settings)

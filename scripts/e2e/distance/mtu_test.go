@@ -24,7 +24,7 @@ func TestLeaderBehindSmallMTUIsReplaced(t *testing.T) {
 		leader := r.awaitLeader(voters)
 		others := slices.DeleteFunc(slices.Clone(voters), func(s *Server) bool { return s == leader })
 
-		// A new passport's operation does not fit into one packet.
+		// This write needs large packets, because the operation that creates a passport exceeds the reduced MTU.
 		write := func() error {
 			_, err := others[0].Site.TryRun("wallet init --wallet %s --sheet %[1]s.txt --timeout 3s --proof-wait 0 --registry %s",
 				fmt.Sprint("wallet-", time.Now().UnixNano()), others[0].URL)

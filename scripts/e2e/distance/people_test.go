@@ -178,8 +178,8 @@ func (p *Person) CheckRecord(r wire.Record) error {
 	return nil
 }
 
-// CreatePassports creates "count" passports in bulk, and waits for their publication. The "accepted" argument is the number of
-// passports whose strand gets a provider's acceptance. Those passports come first.
+// CreatePassports creates "count" passports in bulk, and waits for their publication. A provider accepts the strands of only the
+// first "accepted" passports.
 func (c *Country) CreatePassports(count, accepted int) (ids []registry.ID) {
 	seed := rand.Text()
 	c.Site.Run("bench fill -n %d --accept %d --seed %s --ids %[3]s.ids --accreditation-key %s/accreditation.pem --registry %s",

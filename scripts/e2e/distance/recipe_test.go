@@ -152,7 +152,7 @@ func (r *tableRun) addUnusableRows() {
 	}
 }
 
-// addLastCustomer adds the row that a recheck reaches last.
+// addLastCustomer adds one more customer, whose row is the last that the recipe reaches when it rechecks the whole table.
 func (r *tableRun) addLastCustomer() *Person {
 	xa := r.Countries[0]
 	last := xa.NewPeople(1, xa.Vault)

@@ -33,7 +33,7 @@ type router struct {
 
 type route struct{ from, to netip.Addr }
 
-// direction is one direction of a link.
+// direction carries the packets that one site sends to another.
 type direction struct {
 	to    *Site
 	link  atomic.Pointer[Link]

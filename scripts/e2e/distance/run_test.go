@@ -20,7 +20,7 @@ const (
 type load struct {
 	lookups  int // per second and country
 	duration time.Duration
-	spare    int // extra passports per country, for the other scenarios
+	spare    int // extra passports per country, for the scenarios without load
 }
 
 var (
@@ -85,7 +85,7 @@ func (r *run) addRepeated(name string, same request) {
 	r.addJob(job{name: name, next: func() request { return same }})
 }
 
-// addForStrangers adds a job for each country. Each of its requests uses a different passport, so that none hits a cache.
+// addForStrangers adds an uncached job for each country: each request is about a different passport, so none hits a cache.
 func (r *run) addForStrangers(name string, perSecond int, do func(*Person) error) {
 	for i, c := range r.Countries {
 		strangers := make(chan *Person, len(r.people[i]))

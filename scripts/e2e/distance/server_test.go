@@ -56,7 +56,7 @@ func (s *Server) Pause() (resume func()) {
 	return func() { s.Signal(syscall.SIGCONT) }
 }
 
-// metric applies probe.SumMetric to the server's metrics.
+// metric fetches the server's metrics, and sums the matching samples with probe.SumMetric.
 func (s *Server) metric(prefix string, texts ...string) (sum float64, found bool) {
 	page, err := s.Site.Get(s.URL + wire.PathMetrics)
 	s.Site.world.Must(err)

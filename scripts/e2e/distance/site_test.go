@@ -79,7 +79,7 @@ func (s *Site) open(config *tls.Config) error {
 	return err
 }
 
-// These are the common TCP congestion control algorithms.
+// These are the names of common TCP congestion control algorithms.
 const (
 	CUBIC = "cubic" // Linux's default
 	BBR   = "bbr"

@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// application is a Python script that runs one SQL statement per input line. It prints each result's first value, or the error.
+// application is a Python script that stands in for the company's application. It runs one SQL statement per input line, and
+// prints each result's first value, or the error.
 const application = `
 import json, sqlite3, sys
 db = sqlite3.connect(sys.argv[1], timeout=120, isolation_level=None)
@@ -109,7 +110,7 @@ func (t *CustomerTable) Count(from string, values ...any) (count int) {
 	return count
 }
 
-// Add inserts customers.
+// Add inserts a row for each of the given customers.
 func (t *CustomerTable) Add(ids ...registry.ID) {
 	list, err := json.Marshal(ids)
 	t.world.Must(err)

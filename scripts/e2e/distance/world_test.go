@@ -34,7 +34,7 @@ const (
 	IdleTime = 65 * time.Second
 )
 
-// Config describes a world.
+// Config holds the settings of a World.
 type Config struct {
 	Link  Link     // the initial link between all sites
 	Seed  uint64   // decides which packets are lost
@@ -146,7 +146,7 @@ func (w *World) Await(what string, try func() error) {
 	}
 }
 
-// AtRate is like Parallel, but starts perSecond calls a second, whether or not the earlier ones have ended.
+// AtRate is like RunInParallel, but starts perSecond calls a second, whether or not the earlier ones have ended.
 func (w *World) AtRate(perSecond, count int, do func(i int)) {
 	w.RunInParallel(count, func(i int) {
 		w.Sleep(time.Duration(i) * time.Second / time.Duration(perSecond))

@@ -99,7 +99,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, chosen 
 	return a, err
 }
 
-// stop ends all hostile clients.
+// stop ends all hostile clients, and returns their report.
 func (a *attackers) stop() (done attackReport, err error) {
 	defer a.process.Close()
 	_ = a.input.Close() // already closed if the process has ended
@@ -124,7 +124,7 @@ func forgery() ([]byte, error) {
 	return text, nil
 }
 
-// The type load manages all hostile clients.
+// The type load holds the state that all hostile clients share.
 type load struct {
 	plan
 	taken atomic.Int64

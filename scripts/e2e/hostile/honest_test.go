@@ -15,8 +15,8 @@ import (
 	chaosload "github.com/dcann/dcann/scripts/e2e/chaos/load"
 )
 
-// The honest client periodically reads from every node, writes to one node (round-robin), and reports its progress. These are the
-// intervals.
+// These are the intervals at which the honest client reads from every node, writes to the next node in turn, and reports its
+// progress.
 const (
 	readEvery   = 50 * time.Millisecond
 	writeEvery  = 500 * time.Millisecond

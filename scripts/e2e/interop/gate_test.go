@@ -81,7 +81,6 @@ func TestThirdPartyOAuthClientsWorkWithGate(t *testing.T) {
 		t.Errorf("curl reads %q, want sailing", got)
 	}
 
-	// Run the script that tests the attestor and its links.
 	key := filepath.Join(dir, "ed.pem")
 	t.Log(e2e.Run(t, modules, env, "node", "links.mjs", proc.DcannBinaryPath(t), node, bank, domain, key, shop, key))
 

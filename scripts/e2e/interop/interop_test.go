@@ -108,7 +108,7 @@ var installedModules = sync.OnceValues(func() (string, error) {
 	return dir, err
 })
 
-// TestShapeVectorsValidateWithAjv validates the shapes' test vectors against their schemas with ajv.
+// TestShapeVectorsValidateWithAjv checks the test vectors in registry/shape against their JSON Schemas, with the validator ajv.
 func TestShapeVectorsValidateWithAjv(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -91,7 +91,7 @@ func TestJavaScriptClientWorksWithRealRegistry(t *testing.T) {
 	}
 	e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "policy", "show", file)
 
-	// The example in the package's README runs too.
+	// Run the example in the package's README.
 	readme, err := os.ReadFile("registry/client/js/README.md")
 	if err != nil {
 		t.Fatal(err)

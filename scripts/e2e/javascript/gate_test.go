@@ -26,7 +26,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// TestJavaScriptClientWorksWithRealGate uses the JavaScript client as a holder and as a company at a real gate.
+// TestJavaScriptClientWorksWithRealGate uses the JavaScript client both as a holder and as a company.
 func TestJavaScriptClientWorksWithRealGate(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

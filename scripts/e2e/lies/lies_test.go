@@ -135,7 +135,7 @@ var lies = []lie{
 		tell: func(s *stage, r *rogue.Registry) rogue.Snapshot {
 			s.honest(r)
 			r.DeactivateAlice()
-			r.Skew = 73 * time.Hour // so that the deactivation seems final
+			r.Skew = 73 * time.Hour // past the 72-hour recovery window, so the deactivation seems final
 			r.EraseAlice()
 			return r.SealAndSnapshot()
 		},

@@ -20,7 +20,7 @@ import (
 type stage struct {
 	*sitetest.Site
 	node    *rogue.Node
-	signers string // the lines of a trust file, without the quorum line
+	signers string // the lines that all parties' trust files share; each adds its own quorum line
 	urls    map[party]string
 	auditor *sitetest.Process
 }

@@ -119,9 +119,9 @@ func (a *archive) newestBackup() string {
 	return all[len(all)-1]
 }
 
-// breakOneChain creates a gap in one voter's change files. Before the voter writes its next change file, breakOneChain replaces
-// the voter's disk, changes the leader, and waits for an erasure scrub. The voter's Raft log then lacks entries, so the voter
-// must take a full backup. The other voters' change files have no gap.
+// breakOneChain creates a gap in one voter's sequence of change files. Between two change files, it replaces the voter's disk,
+// changes the leader, and waits for an erasure scrub. The voter's Raft log then lacks the entries for the next change file, so
+// the voter must take a full backup. The other voters' change files have no gap.
 func (a *archive) breakOneChain() {
 	n, err := a.pickFollower(newRandom("dead disk"))
 	a.must(err)

@@ -162,7 +162,7 @@ func (c *country) client(nodes ...*fleet.Node) (*client.Client, error) {
 	return client.New(registryFlag(nodes), client.Options{Transport: c.transport, Retry: time.Minute})
 }
 
-// metric returns the first value of a node's metric.
+// metric returns the value of the first sample with this name in a node's metrics.
 func (c *country) metric(n *fleet.Node, name string) (float64, error) {
 	web := http.Client{Transport: c.transport, Timeout: testkit.WaitTimeout}
 	response, err := web.Get(n.URL() + "/metrics")
@@ -192,7 +192,6 @@ func urls(nodes []*fleet.Node) []string {
 	return list
 }
 
-// registryFlag returns the value of --registry for these nodes.
 func registryFlag(nodes []*fleet.Node) string { return strings.Join(urls(nodes), ",") }
 
 // newRandom returns a random source for one actor. Its values depend only on -seed and the actor's name, not on other actors.

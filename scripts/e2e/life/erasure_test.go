@@ -24,7 +24,7 @@ const pendingMetric = "dcann_erasure_oldest_pending_seconds"
 // shortens the interval.
 const usualPeriods = 6
 
-// watchDeadline scans the nodes' files in rotation until ctx is done. It fails if an erased secret stays on disk for too long.
+// watchDeadline scans one node's files after another until ctx is done. It fails if an erased secret stays on disk for too long.
 func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 	var longest time.Duration
 	var joining time.Time // the last time that the replica was seen still joining
@@ -49,8 +49,8 @@ func watchDeadline(ctx context.Context, c *country, all *secrets) error {
 				continue
 			}
 
-			// While the replica is joining, an erasure may take as long as the erase-within setting allows. After the join, the
-			// limit is tighter.
+			// Data that was erased while the replica was joining may stay for as long as the erase-within setting allows. Data
+			// that was erased later has a tighter limit.
 			limit := c.eraseWithin
 			if s.erased.After(joining) {
 				limit = usualPeriods * c.scrubEvery

@@ -196,7 +196,7 @@ func (o *operator) backUp(random *rand.Rand) error {
 	})
 }
 
-// backUpSlowly takes a backup so slowly that the node holds a snapshot open across an erasure scrub.
+// backUpSlowly reads a backup so slowly that the node still has its state snapshot open during the next erasure scrub.
 func (o *operator) backUpSlowly(random *rand.Rand) error {
 	receiver := &lateWriter{delay: o.scrubEvery}
 	cmd := o.site.Command("backup --to - --config " + pick(random, o.members()).ConfigFile())

@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// oldBytes is a lower bound on the size of the old passports in the state.
+// oldBytes is a lower bound on the size of the passports that the test creates at the start.
 const oldBytes = oldPassports * 1000
 
 // joinSlowly joins the replica over a link so slow that the voters run an erasure scrub during the snapshot transfer.

@@ -23,7 +23,7 @@ type link struct {
 	down    atomic.Bool  // if set, new connections are closed at once
 }
 
-// newLink listens at the first address, and forwards each connection to the second, until the test ends.
+// newLink listens at the address "near", and forwards each connection to the address "far", until the test ends.
 func newLink(t *testing.T, near, far string, delay time.Duration) *link {
 	listener, err := net.Listen("tcp", near)
 	if err != nil {

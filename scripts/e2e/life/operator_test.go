@@ -142,14 +142,14 @@ func (o *operator) members() []*fleet.Node {
 	return o.VoterNodes()
 }
 
-// allowCopies sets how many snapshots of the whole state a node may have received.
+// allowCopies sets the number of state snapshots that a node may install without failing the run.
 func (o *operator) allowCopies(n *fleet.Node, copies int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.allowedCopies[n] = copies
 }
 
-// allowedInAll returns the total number of snapshots that the nodes may have received.
+// allowedInAll returns the sum of the limits that allowCopies has set.
 func (o *operator) allowedInAll() (copies int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

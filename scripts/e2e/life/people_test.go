@@ -20,7 +20,8 @@ import (
 // handle.
 const arrivalInterval = 500 * time.Millisecond
 
-// The type people simulates the holders and their provider. It is safe for concurrent use.
+// The type people simulates the holders and their provider. Each holder signs up, and then plays one of the scenarios in the map
+// "stories". The type is safe for concurrent use.
 type people struct {
 	country     *country
 	provider    registry.ID
@@ -103,7 +104,7 @@ func (p *people) all() []*person {
 	return slices.Clip(p.finished)
 }
 
-// checkStories returns an error if some kind of story was never completed.
+// checkStories returns an error if any story was never completed by a holder.
 func (p *people) checkStories() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -102,8 +102,8 @@ func (a *archive) restoreThroughFaults(n *fleet.Node, want stateVersion) {
 	}
 }
 
-// replaceableChangeFile returns the oldest change file that a restore has read. It is replaceable because the other voters'
-// change files contain the same entries.
+// replaceableChangeFile returns the oldest change file that a restore has read. A restore can do without that file, because the
+// other voters' change files contain the same entries.
 func (a *archive) replaceableChangeFile(read *sync.Map) string {
 	var oldest string
 	var lowest uint64

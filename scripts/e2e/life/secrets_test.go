@@ -55,7 +55,7 @@ func (s *secrets) addStrand(id registry.ID, d registry.Disclosure, erased time.T
 	s.add(secret{"the strand " + d.Strand.Path + " of " + string(id), erased}, []byte(d.Strand.Path))
 }
 
-// add adds the tail of value to the search: raw, in hex, and in base64 at each of the three possible alignments.
+// add adds the last patternLen bytes of value to the search: raw, in hex, and in base64 at each of the three alignments.
 func (s *secrets) add(found secret, value []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

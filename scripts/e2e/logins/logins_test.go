@@ -73,7 +73,7 @@ func TestConnectorWorksWithThirdPartyOIDCLibraries(t *testing.T) {
 	rogue.Must(0, os.WriteFile(filepath.Join(w.dir, "record"), []byte(`{"id":"1","email":"ada@example.org"}`), 0o600))
 	w.dcann(t, "vault", "put", "email/email/current.ndjson", "record")
 
-	// Wait until the connector no longer warns that nobody can sign in.
+	// Wait until the connector's /readyz stops warning that nobody can sign in.
 	testkit.RetryUntilOK(t, func() error {
 		answer, err := http.Get(issuer + "/readyz")
 		if err != nil {
@@ -179,7 +179,6 @@ func (w *demoEnv) dcann(t *testing.T, args ...string) string {
 	return strings.TrimSpace(proc.Output(t, w.command(args...)))
 }
 
-// startServer starts a server, and waits until it listens.
 func (w *demoEnv) startServer(t *testing.T, cmd *exec.Cmd, address string) {
 	t.Helper()
 	err := proc.Start(t, cmd).AwaitCondition(t.Context(), func() error {

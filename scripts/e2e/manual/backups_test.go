@@ -20,8 +20,8 @@ var (
 	nodeSettings  = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 )
 
-// editNodes is the replacement for each YAML block of the page (see nodeSettings). Its commands append the block to every node's
-// config file.
+// editNodes is a regexp replacement that turns each YAML block of the page (see nodeSettings) into a shell block. The shell
+// commands append the YAML to every node's config file.
 const editNodes = "```sh\n" + `for n in n1 n2 n3; do
 sed -i /^backup-dir:/d $$n/etc/dcann/node.yaml
 cat >> $$n/etc/dcann/node.yaml <<END
@@ -156,7 +156,8 @@ dcann gate place add --config n1/etc/dcann/gate.yaml $passport notes accounts/1
 	h.expect(t, rehearse, "other acts: 1")
 }
 
-// checkRunningTransfer simulates a long transfer: it runs the fetch script while the lock for n1's full backups is held.
+// checkRunningTransfer checks that a long transfer of n1's full backups does not hold up the fetching of its change files. It
+// simulates the transfer by holding the transfer's lock while the fetch script runs.
 func (h *hosts) checkRunningTransfer(t *testing.T) {
 	h.run(t, `set -x
 full=$(`+backUpNode+` --dir n1/var/backups/dcann)

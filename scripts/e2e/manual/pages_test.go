@@ -56,7 +56,7 @@ func TestGuidesWorkInZsh(t *testing.T) {
 // firstPages lists the pages that are tested even with -short.
 var firstPages = []string{"tutorial", "running", "endpoints", "resolving", "companies", "holders"}
 
-// typedElsewhere are the pages that have a test or a suite of their own.
+// typedElsewhere lists the pages that TestPages skips, because they have a test or a suite of their own.
 var typedElsewhere = slices.Concat(e2e.ProcedurePages,
 	[]string{e2e.UpgradingPage, e2e.OlderDataPage, e2e.InstallingPage, e2e.UnitsPage, e2e.ContainersPage, e2e.FirstDayPage, e2e.BackupsPage})
 
@@ -167,8 +167,8 @@ $lookup
 echo
 `
 
-	// The real response is one line, but the README shows it indented. Wherever the README has white space, the real response may
-	// have more members.
+	// The README shows the response indented and trimmed, but the real response is one line. Replace the README's white space
+	// with the wildcard "…", so that the real response may have more members there.
 	command, response, _ := strings.Cut(shown[1], "\n")
 	response = strings.NewReplacer(`": `, `":`, "}]", "} ]").Replace(response)
 	sample := command + "\n" + strings.Join(strings.Fields(response), "…") + "\n"

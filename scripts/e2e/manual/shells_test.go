@@ -45,7 +45,7 @@ if (( $#jobstates )); then echo "the page leaves these running: $jobtexts"; exit
 		t.Fatal(err)
 	}
 
-	// An interactive shell goes on after a line that it cannot parse or expand.
+	// An interactive shell continues after a line that it cannot parse or expand, so search the output for its error messages.
 	for _, complaint := range regexp.MustCompile(`(?m)\bzsh: .*`).FindAllString(printed, -1) {
 		t.Error(complaint)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e"
 )
 
-// Debian's paths.
+// These are the paths at which Debian installs Wine.
 const (
 	wine       = "/usr/lib/wine/wine64"
 	wineServer = "/usr/lib/wine/wineserver"

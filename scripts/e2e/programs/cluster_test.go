@@ -76,7 +76,7 @@ func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 		t.Errorf("no replica among the members:\n%s", status)
 	}
 
-	// Ctrl-C ends the script with 128 + SIGINT, and all nodes with it.
+	// Ctrl-C stops all nodes, and the script exits with the status 128 + SIGINT.
 	if code := r.SignalAndWait(os.Interrupt); code != 130 {
 		t.Errorf("exit code %d after Ctrl-C, want 130", code)
 	}
@@ -93,7 +93,6 @@ func TestClusterScriptKeepsDataAcrossRestart(t *testing.T) {
 	}
 }
 
-// The script rejects invalid arguments before it does anything.
 func TestClusterScriptRejectsInvalidArguments(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

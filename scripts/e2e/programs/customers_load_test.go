@@ -60,10 +60,9 @@ func (s series) p99() int64 {
 	return slices.Sorted(slices.Values(s.took))[len(s.took)*99/100].Milliseconds()
 }
 
-// usage is a server's resource usage during a phase.
 type usage struct {
 	memory          int64   // peak memory in MiB, excluding memory-mapped files
-	written, growth float64 // KiB per commit of the embedded store
+	written, growth float64 // KiB written, and KiB of growth, per commit of the embedded store
 }
 
 // The method watch measures the server's resource usage until ctx is done.

@@ -97,8 +97,8 @@ func (t template) rowsAt(s *server) (found []row) {
 	var all []row
 	s.eachRow("", func(key string, value []byte) { all = append(all, row{key, bytes.Clone(value)}) })
 
-	// The rows of the company's receipt list contain no plaintext passport IDs. Find them by comparing their values with the rows
-	// of the customer's own receipt list.
+	// The rows of the company's receipt list contain no plaintext passport IDs. To find the template's rows in that list, match
+	// their values with those in the customer's own receipt list.
 	receipts := map[string]bool{}
 	for _, r := range all {
 		if strings.HasPrefix(r.key, "r/"+string(t.passport)+"/") {

@@ -149,7 +149,7 @@ func (s *server) operator(args ...string) *exec.Cmd {
 
 func (s *server) file() string { return filepath.Join(s.Dir, s.data, s.name+".db") }
 
-// counter returns the named value from /proc/PID/file, or 0 if the process has exited.
+// counter returns the number with the given name in the server's /proc/PID/FILE, or 0 if the process has exited.
 func (s *server) counter(file, name string) int64 {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", s.process.Pid(), file))
 	_, rest, _ := strings.Cut(string(text), name+":")
@@ -158,7 +158,7 @@ func (s *server) counter(file, name string) int64 {
 	return n
 }
 
-// fileState describes an embedded store.
+// fileState holds the size and write counters of a server's embedded store.
 type fileState struct {
 	size    int64 // the size up to the last used page; the file grows in steps of 16 MiB
 	commits int64

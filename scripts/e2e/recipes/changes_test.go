@@ -35,9 +35,9 @@ type jobs struct {
 	stored    map[string]bool    // the rows that must exist
 }
 
-// This test runs docs/recipes/changes.* after each event that can happen to a grant. Each run must resume only the expected
-// grants, which proves that the job does not check every grant. The job must rely on the grant feed, or on a reset, to learn
-// which rows to delete.
+// This test runs the job docs/recipes/changes.* after each event that can happen to a grant. Each run must resume (check at the
+// gate) only the expected grants, which proves that the job does not check every grant. The job must learn which rows to delete
+// from the grant feed, or from a reset of that feed.
 func TestRecipeLearnsOfEndedGrantsFromFeed(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()

@@ -52,7 +52,7 @@ func newProject(t *testing.T) *fixture {
 	return newProjectFrom(t, e2e.RepoRoot(), e2e.RepoRoot())
 }
 
-// newProjectFrom is newProject with the recipes and the libraries of other checkouts.
+// newProjectFrom is like newProject, but takes the recipes and the libraries from the given checkouts.
 func newProjectFrom(t *testing.T, recipes, libraries string) *fixture {
 	t.Helper()
 	s := &fixture{dir: filepath.Join(t.TempDir(), "project"), recipes: recipes, libraries: libraries}

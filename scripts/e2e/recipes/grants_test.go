@@ -34,7 +34,7 @@ type token struct {
 	Good     bool
 }
 
-// recipe is a program that verifies a grant to the demo's shop.
+// recipe is a program in docs/recipes that verifies a grant which a holder has issued to the demo's shop.
 type recipe struct {
 	fixture *fixture
 	command []string

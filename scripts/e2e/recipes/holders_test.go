@@ -54,7 +54,7 @@ func (s *fixture) newBrowserHolder(t *testing.T) *holder {
 	return &holder{fixture: s, sheet: filepath.Join(dir, "sheet"), grant: s.fetchGrant(t, link, string(answer))}
 }
 
-// approve gives the shop a new grant.
+// approve makes the holder issue a new grant to the shop.
 func (h *holder) approve(t *testing.T) {
 	t.Helper()
 	link := h.fixture.shell(t, `curl -sf "$site/ask"`)

@@ -138,8 +138,7 @@ func (s *fixture) testInterception(t *testing.T) {
 
 		tool := filepath.Join(s.dir, "with-"+l.name+".mjs")
 		tests := map[string]string{"company-connections.mjs": "address", "company-proxy.mjs": "proxy"}
-		// Version 14 of nock keeps the handle of the first connection attempt. A request that needs a second address therefore
-		// fails.
+		// Version 14 of nock keeps the handle of the first connection attempt, so a request fails if it needs a second address.
 		if l.name == "nock14" {
 			tests["company-connections.mjs"] = "slow address"
 		}

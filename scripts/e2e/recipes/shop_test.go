@@ -76,7 +76,8 @@ func (s *fixture) testShop(t *testing.T, l language, company string) {
 	s.shell(t, "rm -r grants")
 }
 
-// endSessions removes the device that began the session, but keeps the grant. It then signs in and out with the new device.
+// endSessions tests two ways to end a session. First the holder removes the device that began the session, but keeps the grant.
+// Then the holder signs in with the new device, and signs out.
 func (v visitor) endSessions() {
 	v.loseDevice(v.t)
 	v.dcann("grant", "renew", "--yes", "Tea Shop")

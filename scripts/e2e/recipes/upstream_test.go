@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// This test runs a gate that stores its files in docs/recipes/upstream.mjs.
+// This test runs a gate whose upstream server is the example docs/recipes/upstream.mjs.
 func TestGateStoresFilesInExampleUpstreamServer(t *testing.T) {
 	t.Parallel()
 	s := newProject(t)

@@ -42,7 +42,8 @@ func TestLibrariesOmitRemovedKeyDuringWitnessOutage(t *testing.T) {
 	defer resume()
 	s.shell(t, `dcann passport update --proof-wait 0 --yes --key holder.pem --remove old --grant-key new=new.pem "$changed"`)
 	for _, program := range programs {
-		// After 30 seconds the leader publishes without the witness, and the resolver then refuses that checkpoint.
+		// The unchanged passport must resolve, although the resolver refuses the checkpoint that the leader publishes without the
+		// witness after 30 seconds.
 		if got := s.shell(t, program+" $unchanged"); got != "new" {
 			t.Errorf("%s: got %q for the unchanged passport, want its key", program, got)
 		}

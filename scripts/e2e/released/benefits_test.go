@@ -190,8 +190,9 @@ func TestUpgradePreservesCoalitionState(t *testing.T) {
 		s.Must(os.CopyFS(s.Path(copyTo), os.DirFS(s.Path("club"))))
 	}
 
-	// Make the old release write three data directories: "unpublished" from before the table is published, "club" from
-	// afterwards, and "marker", which has the marker file "published" but no database.
+	// Make the old release write three data directories. "unpublished" is a copy from before the table is published, and "club"
+	// is the state afterwards. "marker" is like "club" without its database, so only the marker file "published" shows that the
+	// table exists.
 	serve("club")
 	s.Run("compare answer --yes %s age=34 value=1200", club)
 	s.awaitMember()

@@ -79,7 +79,6 @@ func TestUpgradedGateReplaysOldRevocationJournal(t *testing.T) {
 	s.Must(os.RemoveAll(s.Path("gate")))
 	s.Must(os.Rename(s.Path("snapshot"), s.Path("gate")))
 
-	// Corrupt one stored file.
 	s.Must(filepath.WalkDir(s.Path("gate"), func(path string, _ os.DirEntry, err error) error {
 		if text, _ := os.ReadFile(path); string(text) == "the file damaged\n" {
 			return os.WriteFile(path, []byte("the file DAMAGED\n"), 0o600)

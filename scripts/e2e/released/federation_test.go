@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// A network is two single-node countries, with a resolver, witnesses and an auditor. The fields are URLs.
+// A network is two single-node countries, with a resolver, witnesses and an auditor. Each field holds a server's URL.
 type network struct {
 	xa, xb, resolver string
-	cosigners        map[string]string // the witness of each country, and the auditor
+	cosigners        map[string]string // the URLs of each country's witness, and of the auditor
 }
 
 // startNetwork starts the servers of a network, and directs all commands to xa.

@@ -70,7 +70,7 @@ func TestCurrentGateRestoresBackupOfPreviousRelease(t *testing.T) {
 	s.RetryUntilOK(func() error {
 		_, err := s.TryRun("vault ls purchases")
 		return err
-	}) // the gate refuses logins in the same second as the restore
+	}) // retried, because the gate refuses logins in the same second as the restore
 	s.expectGateWorks()
 }
 

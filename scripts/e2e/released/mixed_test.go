@@ -207,7 +207,7 @@ func TestBothReleasesFormatSettingsIdentically(t *testing.T) {
 				c.expectDifferences(leader)
 			}
 
-			// A real difference is reported.
+			// A setting that really differs between the nodes must still be reported.
 			c.StopServer(nodeName(4), syscall.SIGTERM)
 			c.serve(4, flags+" --manual-founding")
 			for _, leader := range bothLeaders {

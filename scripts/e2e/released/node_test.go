@@ -84,7 +84,6 @@ func TestRollingUpgradeLosesNoAcknowledgedWrite(t *testing.T) {
 		w.awaitMoreWrites()
 	}
 
-	// Finish the upgrade by raising the cluster version.
 	s.raiseClusterVersion()
 	w.awaitMoreWrites()
 	ids := w.stop()

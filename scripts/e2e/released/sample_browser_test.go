@@ -39,9 +39,9 @@ const device = { decoys: keys.decoys };
 for (const use of ['rotation', 'grant', 'auth']) device[use] = await client.fromCryptoKeys(keys[use]);
 `
 
-// The constant "wishes" is the preamble of the two scripts below. It fakes only the passport and the vault. The fake vault keeps
-// its files in the site's directory. The fake passport has the strand that apps/FORMAT.md specifies. The real wallet supplies the
-// key, the format, the strand's name and the file names.
+// The constant "wishes" is the preamble of the two scripts below, which store and read the holder's wishes. It fakes only the
+// passport and the vault. The fake vault keeps its files in the site's directory. The fake passport has the strand that
+// apps/FORMAT.md specifies. The real wallet supplies the key, the format, the strand's name and the file names.
 const wishes = `
 const vault = { async send(route, { method, body }) {
   const file = 'vault-' + encodeURIComponent(route);

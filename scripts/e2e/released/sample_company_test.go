@@ -43,7 +43,7 @@ func (s *site) openConnector() {
 		s.ExpectJSONSuperset("the webhook"+flags, s.notes.Shown["webhook"], webhook())
 		was := without(s.notes.Shown["customers"], "state")
 		is := s.FetchCustomers(s.text("api"))
-		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // expired grants are not listed
+		if time.Now().Year() > 2027 && !strings.Contains(fmt.Sprint(is), "prm_") { // the list omits the grants once they expire
 			without(was, "permissions")
 		}
 		s.ExpectJSONSuperset("customers"+flags, was, is)

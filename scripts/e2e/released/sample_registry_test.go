@@ -193,7 +193,7 @@ func (s *site) openWallets() {
 	}
 }
 
-// expectHistoriesVerify waits until the full check has verified all changed records of a country.
+// expectHistoriesVerify repeats "dcann cluster check --full" until it has verified all changed records of a country.
 func (s *site) expectHistoriesVerify(country string) {
 	s.T.Helper()
 	s.RetryUntilOK(func() error {

@@ -210,7 +210,7 @@ func (s *site) openRecords() {
 	s.expectRecordedOutput(readRecords)
 }
 
-// openCopy kills the gate, and moves the strand to another vault from the exported copy.
+// openCopy kills the gate, and moves the strand to another vault, using the copy of the vault that storeRecords exported.
 func (s *site) openCopy() {
 	s.StopServer("gate", syscall.SIGKILL)
 	s.Run("strand move purchases --wallet another --to %s --from-copy copy.zip --yes --retry 0", s.secondVault())

@@ -72,6 +72,6 @@ func openZone(s *site) {
 	s.AwaitResponseContaining(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures from the witness and the auditor
 	s.ExpectOutput(head, "resolve %s", bob)
 	s.expectHistoriesVerify("xa")
-	// Early releases did not cache "accreditedUses".
+	// The response must include "accreditedUses", although the caches that early releases wrote lack that member.
 	s.AwaitResponseContaining(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`)
 }

@@ -74,7 +74,7 @@ func TestGatesWithSharedDatabaseCanUpgradeInTurn(t *testing.T) {
 		}
 	}
 
-	// When the first upgraded gate rotates the secret, both gates must reject the old tokens.
+	// Once the first upgraded gate has rotated the secret for access tokens, both gates must reject the old tokens.
 	s.restartGate("gate", g.Readyz, s.current)
 	s.Run("gate rotate-secret --data gate")
 	s.Must(s.checkToken(g.Readyz, oldToken, secretUnknown))

@@ -23,7 +23,6 @@ type site struct {
 	notes        notes
 }
 
-// newSite creates an empty site that runs the current binary.
 func newSite(t *testing.T) *site {
 	s := &site{Site: sitetest.New(t), notes: notes{Texts: map[string]string{}, Shown: map[string]any{}}}
 	s.current = s.Program

@@ -26,7 +26,7 @@ func TestOldVerifiersAcceptUpgradedRegistry(t *testing.T) {
 	n := s.startNetwork()
 	shop := s.RegisterCompany()
 
-	// Upgrade only the nodes. One of them withholds a company's record, and the company is then suspended.
+	// Upgrade only the nodes. The node of xa withholds a company's record, and the operator then suspends that company.
 	s.Program = s.current
 	s.StartServer("xa/n1", "%s --withhold %s=order-17", s.StopServer("xa/n1", syscall.SIGTERM), shop)
 	s.StartServer("xb/n1", "%s", s.StopServer("xb/n1", syscall.SIGTERM))
@@ -40,7 +40,8 @@ func TestOldVerifiersAcceptUpgradedRegistry(t *testing.T) {
 		t.Errorf("the withheld company is listed: %s", listed)
 	}
 
-	// This command sends the provider's bundle to xb. The later acceptances have high-S signatures and no bundle.
+	// This acceptance sends xb the bundle that proves the provider's record. The later acceptances include no bundle, and have
+	// high-S signatures.
 	first, _ := s.CreatePassportWithStrand(n.xb, "first", vault)
 	s.Run("strand accept --key vault-sign.pem --id purchases --path s/1 %s", first)
 	customers := []string{first}

@@ -22,7 +22,7 @@ import (
 // listener follows a registry's event stream from the beginning.
 type listener struct {
 	mu      sync.Mutex
-	events  map[uint64]wire.Event // by position
+	events  map[uint64]wire.Event // keyed by position in the stream
 	created map[registry.SubjectKey]bool
 	dropped []error // the errors that caused a reconnect
 	done    chan error

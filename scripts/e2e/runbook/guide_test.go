@@ -47,8 +47,8 @@ func (g *guide) withSetting(setting string) *guide {
 	return g.with("cluster init", "cluster init --set "+setting)
 }
 
-// onEach runs the commands in order, and stops after the first command that contains the given text. It runs these commands once
-// for each node, with that node's name in place of n1.
+// onEach runs the next commands once for each node, with that node's name in place of n1. Each pass ends after the first command
+// that contains the given text.
 func (g *guide) onEach(part string, nodes ...string) {
 	g.t.Helper()
 	left := 0

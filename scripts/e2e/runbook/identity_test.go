@@ -195,8 +195,8 @@ func (s identityScene) submitBeside(name, other string) {
 	}
 }
 
-// awaitResolver waits until the resolver's copy of the provider's record contains the given text. It then waits until each loop
-// of the lookupWatch has succeeded once more.
+// awaitResolver waits until the resolver's copy of the provider's record contains the given text. It then waits until each of the
+// lookupWatch's three loops has succeeded once more.
 func (s identityScene) awaitResolver(text string, w *lookupWatch) {
 	s.T.Helper()
 	s.AwaitResponseContaining(s.resolver+"/v1/records/"+s.Vault+"?consistency=linearizable", text)

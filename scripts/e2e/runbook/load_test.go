@@ -92,7 +92,6 @@ func submitOne(ctx context.Context, c *client.Client) (registry.ID, error) {
 	return op.ID, err
 }
 
-// acknowledged returns the passports that were acknowledged so far.
 func (w *writer) acknowledged() []registry.ID {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -78,7 +78,6 @@ func (d *workspace) checkMetric(node, name, value string) error {
 	return err
 }
 
-// metricValue returns the value of a node's metric.
 func (d *workspace) metricValue(node, name string) (string, error) {
 	res, err := http.Get(d.url(node) + "/metrics")
 	if err != nil {
@@ -236,7 +235,7 @@ func procedureRemoveNode(t *testing.T) {
 func procedureMajority(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter("n1", "n2", "n3").end()
-	d.expectRecords(ids, "n3") // n3 has everything
+	d.expectRecords(ids, "n3") // wait until n3 has every write
 	d.kill("n1")
 	d.kill("n2")
 	d.await("n3 finds that nobody leads", func() bool {

@@ -158,8 +158,8 @@ func TestCountryCanRecoverAfterServerIsCompromised(t *testing.T) {
 	s.ExpectOutput(" 0 unverifiable", "cluster check --full --config xa/n1/node.yaml")
 }
 
-// replaceCheckpointKey rotates the checkpoint key on n1 and n2, which takes two root zone changes. The given flag is passed to
-// the first change.
+// replaceCheckpointKey rotates the checkpoint key on n1 and n2. That takes two root zone changes, one to add the new key and one
+// to retire the old. The argument is an extra flag for the first change.
 func (c *auditedCountry) replaceCheckpointKey(flag string) {
 	logKey := func(file string) string {
 		_, line, _ := strings.Cut("\n"+c.Run("trust --key %s --origin xa.example/xa", file), "\nlog ")

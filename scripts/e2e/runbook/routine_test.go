@@ -278,7 +278,7 @@ func (d *workspace) leaveFirstAddress(name string) {
 }
 
 // procedureVoterList changes the addresses of all voters at once. The voters reconnect only after their config files list the new
-// addresses. The nodes' error message advises that change.
+// addresses. Until then, "dcann cluster join" must fail with advice to update that list.
 func procedureVoterList(t *testing.T) {
 	d := newGrownCluster(t)
 	ids := d.startWriter(voters...).end()

@@ -188,7 +188,7 @@ func (s *server) start(ctx context.Context, block bool) error {
 	}
 }
 
-// stop ends a running node by SIGTERM, and expects exit code 0.
+// stop sends SIGTERM to a running node, and expects exit code 0.
 func (s *server) stop() error {
 	if !s.running() {
 		return nil
@@ -217,7 +217,7 @@ func (d *workspace) stop(names ...string) {
 	}
 }
 
-// kill ends nodes by SIGKILL.
+// kill stops nodes with SIGKILL.
 func (d *workspace) kill(names ...string) {
 	for _, name := range names {
 		d.servers[name].process().Close()

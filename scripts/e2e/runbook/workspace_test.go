@@ -138,13 +138,13 @@ func (d *workspace) growTo(names ...string) {
 	}
 }
 
-// installSettings copies D/NAME to its server.
+// installSettings copies a node's files from the laptop's directory D/NAME to /etc/dcann on that node's server.
 func (d *workspace) installSettings(name string) {
 	d.t.Helper()
 	d.mustRun(on(name, "install -o dcann -m 600 $PWD/D/"+name+"/* /etc/dcann/"))
 }
 
-// addReplica adds r1.
+// addReplica adds the read replica r1, as the manual describes.
 func (d *workspace) addReplica() {
 	d.t.Helper()
 	d.boot("r1")

@@ -18,7 +18,7 @@ var (
 	phases = map[string]string{"alpha": "a", "beta": "b", "rc": "rc"}
 )
 
-// pythonVersion converts a Go module version to PEP 440. Releases, candidates and pseudo-versions keep their order.
+// pythonVersion converts a Go module version to PEP 440. Releases, release candidates and pseudo-versions sort as in Go.
 func pythonVersion(version string) (string, error) {
 	parts := semanticVersion.FindStringSubmatch(version)
 	if parts == nil {
@@ -37,7 +37,7 @@ func pythonVersion(version string) (string, error) {
 	switch {
 	case prerelease == "":
 		return release + snapshot, nil
-	case phase == nil: // PEP 440 allows free text only in the local version
+	case phase == nil: // any other pre-release; PEP 440 allows free text only after the "+"
 		return release + ".dev0+" + strings.Join(words.FindAllString(strings.ToLower(parts[2]), -1), "."), nil
 	case snapshot == "":
 		return release + phases[phase[1]] + phase[2], nil

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// The function members removes a node from the cluster, wipes the node, and adds it again. The node is a voter one time in four,
-// and otherwise the replica.
+// The function members removes a node from the cluster, wipes the node, and adds it again. It picks a follower that votes one
+// time in four, and the replica otherwise.
 func members(ctx context.Context, l *lane) error {
 	n := l.fleet.Replica()
 	if l.random.IntN(4) == 0 {
@@ -111,7 +111,7 @@ func transfer(ctx context.Context, l *lane) error {
 	if leader == nil {
 		return errSkipped
 	}
-	var to *fleet.Node // nil: any voter
+	var to *fleet.Node // the next leader; nil means any voter
 	if pick < fleet.VoterCount-1 {
 		to = l.others(leader)[pick]
 	}
