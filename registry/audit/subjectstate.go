@@ -9,10 +9,10 @@ import (
 // SubjectState holds what an auditor needs to validate a subject's next leaf, in addition to the subject's map entry
 // (merkle.Opening). No Merkle hash covers this state.
 type SubjectState struct {
-	changed int64  // registry time of a record's last operation
+	changed int64  // registry time of the record's last operation, if the subject is a record
 	next    uint32 // expected seq of a record's next operation, or of any other subject's next leaf
 	class   class
-	early   bool // the subject predates the log's first policy
+	early   bool // the subject's first leaf precedes the log's first policy
 	leaving bool // the subject's last leaf is a transfer
 }
 

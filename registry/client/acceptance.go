@@ -33,7 +33,7 @@ type AcceptanceSender struct {
 
 // An acceptanceRoute caches one provider's bundle for one registry. It allows only one upload of that bundle at a time.
 type acceptanceRoute struct {
-	uploads atomic.Int64 // number of bundle uploads made while holding the "lock" field
+	uploads atomic.Int64 // counts the bundle's uploads, so that a waiting Submit call can tell that another call made one
 
 	lock    chan struct{} // held while one Submit call fetches or uploads the bundle for all callers
 	pages   []byte

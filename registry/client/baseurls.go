@@ -49,7 +49,7 @@ func (b *baseURLs) current() string { return b.urls[b.preferred.Load()] }
 type failover struct {
 	*baseURLs
 	last   int  // index of the node whose response was used last
-	served bool // the last request succeeded
+	served bool // a node began a successful response to the last request; its body may still have failed
 	broken int  // consecutive responses that failed midway, such as broken streams
 }
 
@@ -88,8 +88,8 @@ func isNodeFailure(err error) bool {
 }
 
 // The method next switches to the next node after a response has failed midway, for example when a stream breaks. It reports
-// whether the caller should retry at once. The result is false at the end of each round in which every node has failed midway. If
-// concurrent calls fail on the same node, they all switch to the same next node.
+// whether the caller should retry at once. It returns false after each full round of such failures, so that the caller backs off.
+// If concurrent calls fail on the same node, they all switch to the same next node.
 func (t *failover) next(err error) (again bool) {
 	if !t.served || !isNodeFailure(err) {
 		return false

@@ -134,8 +134,8 @@ func (r call) disclosing(all []registry.Disclosure) call {
 	return r
 }
 
-// showsVersion reports whether a page matches the requested version. Only the last page states a version, and an absent or erased
-// record has none.
+// showsVersion reports whether a page of a bundle is consistent with the record version that the client requested. A page may
+// omit the version if more pages follow, or if the record is absent or erased.
 func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 	if page.Version == version {
 		return true

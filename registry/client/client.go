@@ -38,9 +38,9 @@ type Options struct {
 	// Consistency is the read consistency level. Default: the registry's default, bounded.
 	Consistency wire.Consistency
 
-	// Long, if not nil, is called when a bundle's pages exceed proof.MaxBundle in total. The client calls the returned "done"
-	// function when the fetch ends. A caller can use Long and "done" to limit the memory of concurrent fetches. An error from
-	// Long aborts the fetch.
+	// Long, if not nil, is called during the fetch of a large bundle, once its pages exceed proof.MaxBundle bytes in total. The
+	// client calls the returned "done" function when the fetch ends. A caller can use Long and "done" to limit the memory of
+	// concurrent fetches. An error from Long aborts the fetch.
 	Long func(context.Context) (done func(), err error)
 
 	// DescriptionAge is how long the client caches the registry's description. Client.Registry and other calls that need the
@@ -72,7 +72,7 @@ type Client struct {
 	hops     int // number of referrals that were followed to reach this registry
 
 	description description
-	// This tracker holds the retry windows of the countries that a resolver cannot reach (see Resolve).
+	// The field outages tracks the countries that a resolver cannot reach, and limits how long Resolve retries each of them.
 	outages *listretry.OutageTracker
 
 	// The field index holds the highest Dcann-Index of this client's own writes, or nil if there are none. The client sends it as

@@ -363,7 +363,6 @@ func TestResolveRejectsResultWithWrongID(t *testing.T) {
 	}
 }
 
-// The callback's error is returned unchanged, even if it looks retryable.
 func TestCallbackErrorIsNotRetried(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Calls that wait for the same fetch of the description share its error. A later call fetches again.
+// Concurrent calls of Client.Registry wait for a single request, and all get its error. A later call makes a new request.
 func TestConcurrentCallersAllReceiveFetchError(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

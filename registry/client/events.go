@@ -75,7 +75,7 @@ func (c *Client) Events(ctx context.Context, options Follow, onEvent func(wire.E
 	}
 }
 
-// A reader holds the state of one call of Events. Its After field is the Cursor of the last event that was read.
+// A reader holds the state of one call of Events. It advances its After field to the Cursor of each event that it reads.
 type reader struct {
 	Follow
 	client   *Client
@@ -127,7 +127,8 @@ func (r *reader) event(line []byte) error {
 			e.Position, r.After.Number())
 	}
 
-	// The request's limit counts events, not positions. If the stream omits seals, it can therefore run past r.Before.
+	// The client asks the node for a number of events, not for a range of positions. Seals take up positions, so a stream that
+	// omits them can run past r.Before.
 	if r.Before > 0 && e.Position >= r.Before {
 		return nil
 	}
@@ -193,7 +194,8 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	return ctx.Err()
 }
 
-// partedAt returns the cursor in err.After, if there is one. It marks the last event that the client read and the log still has.
+// partedAt returns the cursor in err.After, if there is one. After a restore, a registry uses that field to name the last event
+// that the client has read and that the log still contains.
 func partedAt(err *registry.Error) (last wire.Cursor, ok bool) {
 	if err == nil || err.After == "" {
 		return last, false

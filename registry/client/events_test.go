@@ -16,8 +16,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// These tests cover Client.Events, which reads the event stream. testkit.RunInVirtualTime runs a test on a fake clock.
-
 // If a live stream breaks, no event is repeated and none is missing.
 func TestEventsResumeAfterBrokenConnection(t *testing.T) {
 	t.Parallel()
@@ -146,7 +144,6 @@ func TestEventStreamStillIncludesSealsAfterReconnect(t *testing.T) {
 	})
 }
 
-// A live stream reconnects even if it breaks before its first event.
 func TestClientReconnectsIfStreamBreaksBeforeFirstEvent(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -167,7 +164,7 @@ func TestClientReconnectsIfStreamBreaksBeforeFirstEvent(t *testing.T) {
 	})
 }
 
-// Positions must rise. This server sends position 3 twice.
+// This server sends position 3 twice.
 func TestRepeatedEventPositionIsRejected(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {

@@ -183,7 +183,6 @@ type transport func(*http.Request) (*http.Response, error)
 
 func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// When the caller's context is done, no other node is tried.
 func TestFailoverStopsWhenContextIsDone(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -409,7 +408,7 @@ func TestFreshnessIsTakenFromResponseHeaders(t *testing.T) {
 	for value, want := range cases {
 		header.Store(value)
 		for name, read := range reads {
-			// Begin with values that the read must overwrite.
+			// Start with non-zero values, to check that the read overwrites every field.
 			got := Freshness{wire.CursorAt(0, 1), time.Hour, true}
 			if err := read(WithFreshness(t.Context(), &got)); err != nil || got != want {
 				t.Errorf("%s with staleness header %q: got %+v, %v, want %+v", name, value, got, err, want)

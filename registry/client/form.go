@@ -14,7 +14,8 @@ import (
 // an HTML page, a redirect or an empty body. The client must not mistake such a response for success, a missing record or the end
 // of a list. It therefore relies only on responses in the registry's own format.
 
-// A form is a list of substrings that identify the registry's response to a call. A genuine response contains at least one.
+// A form is a list of substrings by which the client recognises the registry's response to one kind of call. For example, a
+// record always contains `"id":`. A genuine response contains at least one of the substrings.
 type form []string
 
 var (
@@ -53,7 +54,7 @@ func (r call) checkForm(res *http.Response, body []byte) error {
 	switch {
 	case r.limit == 0: // a stream can be empty, so the right headers are enough
 		own = own || res.StatusCode == http.StatusOK && (r.hasAcceptedType(res) || res.Header.Get(wire.HeaderIndex) != "")
-	case r.accept == wire.TypeTile: // a body of the wrong length is attributed to the registry only if it is binary
+	case r.accept == wire.TypeTile: // a tile of the wrong length counts as the registry's response, unless it is text
 		own = r.hasAcceptedType(res) && (int64(len(body)) == r.limit || !utf8.Valid(body))
 	case r.accept == wire.TypeCheckpoint:
 		own = r.hasAcceptedType(res) && r.form.in(body)

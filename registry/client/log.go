@@ -55,7 +55,7 @@ func (c *Client) FetchTiles(ctx context.Context, checkpoint proof.Checkpoint, co
 
 // tileSet is a merkle.Tiles that records the requested tiles. It returns zeros for a tile that has not been fetched.
 type tileSet struct {
-	names  []merkle.Tile // Width is always 0
+	names  []merkle.Tile // the requested tiles, with Width set to 0 so that all widths of a tile share an entry
 	hashes [][]byte
 }
 

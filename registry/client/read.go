@@ -42,8 +42,7 @@ func (c *Client) History(ctx context.Context, id registry.ID, afterSeq *uint64, 
 	return h, err
 }
 
-// Operations yields all operations of a record, oldest first, and fetches them page by page. It ends after
-// the first error.
+// Operations yields all operations of a record, oldest first, and fetches them page by page. It ends after the first error.
 func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.HistoryEntry, error] {
 	return func(yield func(wire.HistoryEntry, error) bool) {
 		var after *uint64

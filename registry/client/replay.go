@@ -112,9 +112,9 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 	return err
 }
 
-// policyUntilMove returns the policy for the entries that precede the passport's next move. The client does not know the policy
-// of a country that the passport has left. That country closed the passport only after the transfer's recovery window had ended,
-// so the client assumes the longest window that fits between the transfer and the closing.
+// policyUntilMove returns the policy for the entries that precede the passport's next move. The client does not know the recovery
+// window of a country that the passport has left. However, that country can only have closed the passport (completed the move)
+// after the transfer's window had ended. The client therefore assumes the longest window that ends before the closing.
 func policyUntilMove(p registry.Policy, country registry.Country, entries []wire.HistoryEntry) registry.Policy {
 	if i := slices.IndexFunc(entries, func(e wire.HistoryEntry) bool { return e.Arrival != "" }); i >= 0 {
 		p.RecoveryWindow = int64(entries[i].Closed-entries[i].Time-1) / 1000

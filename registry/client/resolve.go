@@ -51,7 +51,7 @@ func (c *Client) Resolve(ctx context.Context, recordIDs []registry.ID, onResult 
 // do not fit are requested again later.
 const maxHeldBytes = 32 << 20
 
-// resolveBatch is one request of Resolve, with its retries.
+// resolveBatch holds the state for one batch of identifiers in a call of Resolve, across the first request and its retries.
 type resolveBatch struct {
 	client *Client
 	ids    []registry.ID
@@ -63,7 +63,7 @@ type resolveBatch struct {
 	began     time.Time
 
 	unreachable map[registry.ID]bool // providers whose outage is being retried
-	down        outageDeadlines      // the deadlines that all requests of this call share
+	down        outageDeadlines      // outage deadlines, shared by all batches in this call of Resolve
 }
 
 // heldLine is a result that is buffered until all earlier results are delivered.
@@ -77,8 +77,8 @@ type heldLine struct {
 	retryUntil time.Time
 	awaits     registry.ID // the unreachable provider for which the record is being retried
 
-	// These fields describe the latest response. If that response was an error, ResolveLine may still hold the record from an
-	// earlier response.
+	// These fields hold the status and Retry-After of the latest response for the identifier. If that response was an error,
+	// ResolveLine may still hold the record from an earlier response.
 	lastStatus int
 	retryAfter time.Duration
 }
@@ -92,8 +92,8 @@ func (b *resolveBatch) run(ctx context.Context) error {
 	if _, isStopped := err.(stopped); isStopped {
 		return err
 	}
-	// If a response has stalled until the caller's deadline, finished results may still be buffered behind a line whose outage
-	// retries have expired. Deliver them.
+	// The caller's deadline has passed, for example because a response stalled. Finished results may still be buffered behind a
+	// line whose outage retries have ended. Deliver those results before returning the error.
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return cmp.Or(b.deliver(ctx, false), err)
 	}
@@ -101,7 +101,7 @@ func (b *resolveBatch) run(ctx context.Context) error {
 		return err
 	}
 
-	// The time for retries is over.
+	// The time for retries is over, so deliver the latest result for each identifier, even if it is a temporary error.
 	if err := b.deliver(ctx, true); err != nil {
 		return err
 	}

@@ -36,12 +36,13 @@ func (down outageDeadlines) deadline(ctx context.Context, country registry.Count
 	return time.Now().Add(share)
 }
 
-// isTooLate reports whether the line's outage retry deadline would be reached during the given wait.
+// isTooLate reports whether a retry after the given wait would come at or after l.retryUntil.
 func (l heldLine) isTooLate(wait time.Duration) bool {
 	return !l.retryUntil.IsZero() && wait >= time.Until(l.retryUntil)
 }
 
-// beginOutageRetry records the deadlines of the countries that the next request retries. It returns the latest deadline, or zero.
+// beginOutageRetry copies the deadline of each line that will be retried into b.down, under the line's unreachable country. It
+// returns the latest of these deadlines, or zero if there is none.
 func (b *resolveBatch) beginOutageRetry() (last time.Time) {
 	for _, line := range b.held {
 		if !line.retried {

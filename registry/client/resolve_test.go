@@ -341,8 +341,8 @@ func TestResolveDeliversBufferedResultsUnlessCancelled(t *testing.T) {
 	}
 }
 
-// requestsOf returns the given IDs padded with filler IDs, so that Resolve sends each given ID at the end of its own full
-// request.
+// requestsOf returns a list that Resolve splits into one full request for each given ID. Each request consists of copies of the
+// filler ID "other", followed by the given ID.
 func requestsOf(ids ...registry.ID) (list []registry.ID) {
 	for _, id := range ids {
 		list = append(list, slices.Repeat([]registry.ID{"other"}, wire.MaxResolve-1)...)
@@ -354,8 +354,8 @@ func requestsOf(ids ...registry.ID) (list []registry.ID) {
 // unavailableIn is unavailableLine for any country.
 func unavailableIn(country string) string { return strings.Replace(unavailableLine, "xa", country, 1) }
 
-// The deadline is 70 s, and the callback blocks on the first request until 37 s have passed. The identifier "late" then hits an
-// outage that lasts two more seconds.
+// The deadline is 70 s, and the callback blocks on the result for "early" until 37 s have passed. The identifier "late" is in the
+// next request, and hits an outage that lasts two more seconds. Resolve must retry it, although half of the time is gone.
 func TestLookupIsRetriedIfOutageBeginsMidBatch(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

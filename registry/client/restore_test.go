@@ -32,7 +32,7 @@ func refuseCursor(w http.ResponseWriter, err registry.Error) {
 // serveRestoredEvents simulates a restored registry. The log had positions 0 to 3 in timeline 7, but the backup contained only
 // positions 0 and 1.
 func serveRestoredEvents(w http.ResponseWriter, r *http.Request) {
-	// These are the cursors that are still valid, each with the next position to send.
+	// This map takes each cursor that is valid after the restore to the position of the next event.
 	from := map[string]int{"": 0, "7.1": 2, "8.1": 2, "8.3": 4}
 	next, good := from[r.URL.Query().Get(wire.ParamAfter)]
 	if !good {

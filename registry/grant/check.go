@@ -77,7 +77,7 @@ func (s Strand) In(passportRecord *registry.Record) bool {
 	return passportRecord != nil && slices.Contains(passportRecord.Strands, s.Digest)
 }
 
-// Deposit is what a gate has stored about a grant. Times are seconds since 1970.
+// Deposit is what a gate has stored about a grant that the holder has sent to it. Times are seconds since 1970.
 type Deposit struct {
 	Time int64
 	Key  jws.Multikey // the key that signed the grant
@@ -95,7 +95,7 @@ type Accesses struct {
 	Recent []int64
 }
 
-// Reading reports whether a read at the given time is part of an access that has already started.
+// Reading reports whether a read at the given time continues the last read access, which lasts for AccessLength.
 func (a Accesses) Reading(now time.Time) bool {
 	since := now.Unix() - a.Read
 	return since >= -skew && since < int64(AccessLength/time.Second)
@@ -116,9 +116,10 @@ type Facts struct {
 	Now     time.Time
 	Deposit Deposit
 
-	// For a links-only grant, Path is empty, and Strands covers all of the holder's folders at the vault.
+	// A links-only grant carries identity links, and gives no access to strands. For such a grant, Path is empty, and Strands
+	// covers all of the holder's folders at the vault.
 	Path   string // the strand's path
-	Action Action // empty for deposits and token requests, because they are not accesses
+	Action Action // empty when the holder deposits the grant or the company requests a token
 	// TokenKey is the key with which the company obtained the token. It is empty for a deposit and for an open grant.
 	TokenKey jws.Multikey
 	Strands  []Strand // all disclosures for the folder at Path; none if the folder is gone

@@ -51,7 +51,7 @@ type Error struct {
 	Successor  Name          // the ID of the new grant, if the reason is Replaced
 	// Exp is the grant's expiry in seconds since 1970, if the reason is Expired. It is 0 if the expiry is unknown.
 	Exp   int64
-	Ended bool // the grant was revoked or replaced, but has no receipt for that event
+	Ended bool // the request failed, but the grant has ended anyway: only the receipt is missing
 
 	// Cause holds the code that CauseCode returns. errors.Is ignores it.
 	Cause error

@@ -290,8 +290,8 @@ func TestGrantMustMatchRequest(t *testing.T) {
 	}
 }
 
-// Receipts are numbered from 0, and each refers to its predecessor. Each map key is a substring of the single expected error, or
-// empty if none is expected.
+// Receipts are numbered from 0, and each refers to its predecessor. Each case has at most one fault. Its map key is a substring
+// of the expected error, or is empty for the valid chain.
 func TestBrokenReceiptChainIsDetected(t *testing.T) {
 	good := receiptChain(grant.EventGranted, grant.EventRead, grant.EventRead, grant.EventRevoked, grant.EventRead)
 	other := receiptChain(grant.EventGranted, grant.EventRevoked)

@@ -111,7 +111,7 @@ func (p Permission) exceededBound(b *registry.Bounds, life int64) string {
 }
 
 // maxAccessesIn returns the maximum number of accesses that a frequency allows within a window. Comparing average rates would be
-// wrong: 48/P360D allows 48 accesses on one day, and 4/P30D does not.
+// wrong. For example, 48 accesses in 360 days is the same average as 4 in 30 days, but allows all 48 on one day.
 func maxAccessesIn(f registry.Frequency, window registry.Days) int {
 	return f.N * int((window+f.Per-1)/f.Per)
 }

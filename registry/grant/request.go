@@ -167,7 +167,8 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 		return err
 	}
 
-	// The detail is parsed strictly, so that a misspelt field cannot silently drop a promise (RFC 9396, section 5).
+	// The authorization detail is parsed strictly. Otherwise a misspelt field would be ignored, and one of the company's promises
+	// would be lost (RFC 9396, section 5).
 	var d detail
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
@@ -192,7 +193,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	return nil
 }
 
-// The method check runs the format checks that readDetails omits.
+// The method check validates the format of a's fields. It complements readDetails, which decodes the authorization details.
 func (a Ask) check() error {
 	if _, err := webURL(a.RedirectURI); err != nil {
 		return invalid("redirect_uri %.80q: %v", a.RedirectURI, err)

@@ -30,9 +30,9 @@ func SplitFileName(name string) (shape, month, source string, ok bool) {
 	return m[1], m[2], m[3], true
 }
 
-// Shows reports whether p covers the named file in a strand. Without Shapes, p covers all files. With Shapes, p covers two kinds
-// of file for each listed shape: current.ndjson, and the monthly files from the month p.Since onwards. With Shapes, fileName must
-// also exactly match one of the forms that SplitFileName accepts.
+// Shows reports whether p covers the named file in a strand. If p has no Shapes, it covers all files. Otherwise fileName must
+// have one of the forms that SplitFileName accepts. For each listed shape, p then covers current.ndjson, and the monthly files
+// from the month p.Since onwards.
 func (p Permission) Shows(fileName string) bool {
 	if len(p.Shapes) == 0 {
 		return true

@@ -33,7 +33,7 @@ type SignInContent struct {
 	Grant    Name        `json:"grant,omitzero"`
 }
 
-// SignIn is a holder's signed response to a company's request. The response shows that the holder is present. A SignIn is
+// SignIn is a holder's signed response to a company's request, which proves that the holder controls the passport. A SignIn is
 // well-formed, but may still be forged: see Verify. Do not modify it.
 type SignIn struct {
 	SignInContent
@@ -68,8 +68,8 @@ func (a Ask) SignInAlone() bool {
 }
 
 // SignedIn returns the redirect URL that signs the holder in at the company. The signer must use one of the passport's grant
-// keys. optionalGrant covers the request, or is nil if only a sign-in was requested. SignedIn returns the same errors as
-// ParseSignIn.
+// keys. optionalGrant is the grant that covers the request, or nil if only a sign-in was requested. SignedIn returns the same
+// errors as ParseSignIn.
 func (r *Request) SignedIn(holder Signer, optionalGrant *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
 	answer := ""

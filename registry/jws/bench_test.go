@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// signedMessage returns a new key, and a message signed with it that has the size of a typical create operation.
+// signedMessage returns a new key and a message signed with that key. The message is as large as a typical create operation.
 func signedMessage(tb testing.TB, alg Algorithm) (PrivateKey, Message) {
 	tb.Helper()
 	key, err := GenerateKey(alg)

@@ -90,7 +90,7 @@ func closingQuote(data []byte, open int) int {
 		i += n
 
 		escapes := 0
-		for data[i-1-escapes] == '\\' { // the opening quote stops this loop
+		for data[i-1-escapes] == '\\' { // the opening quote is not a backslash, so the index stays in range
 			escapes++
 		}
 		if escapes%2 == 0 {

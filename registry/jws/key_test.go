@@ -218,8 +218,7 @@ func torsion(tb testing.TB) []*edwards25519.Point {
 	return points
 }
 
-// An Ed25519 key must be the canonical encoding of a point of prime order. ParseMultikey and NewPublicKey refuse all
-// others.
+// Both ParseMultikey and NewPublicKey must refuse each invalid key.
 func TestEd25519KeyMustBeCanonicalPrimeOrderPoint(t *testing.T) {
 	t.Parallel()
 	refused := func(what string, b []byte, message string) {

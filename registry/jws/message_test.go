@@ -227,7 +227,6 @@ func TestParseValidatesHeader(t *testing.T) {
 	}
 }
 
-// Changing any single character of a message makes either Parse or Verify fail.
 func TestChangingAnyCharacterInvalidatesMessage(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {

@@ -132,7 +132,6 @@ func TestParsePrivateKeyRejectsMalformedOrUnsupportedKeys(t *testing.T) {
 	}
 }
 
-// A private key never reveals its secret, however it is printed.
 func TestPrintingPrivateKeyNeverRevealsSecret(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {

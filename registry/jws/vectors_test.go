@@ -103,8 +103,7 @@ func jwxKey(k PublicKey) any {
 	return k.ed
 }
 
-// TestInteroperatesWithJWX checks that jwx, another implementation, verifies what this package signs, and the
-// reverse.
+// The library jwx, another implementation, must verify what this package signs, and the reverse.
 func TestInteroperatesWithJWX(t *testing.T) {
 	t.Parallel()
 	for _, alg := range []Algorithm{Ed25519, ES256} {

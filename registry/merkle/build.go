@@ -15,9 +15,10 @@ func BuildMap(logSize int64, rows Rows, save SaveBucketFunc) (Map, error) {
 	return Map{logSize, top}, nil
 }
 
-// LoadMap rebuilds the map for the given log size from the saved bucket hashes. A starting node therefore reads only about one
-// short row per ten subjects. Successive calls of nextBucket must return the buckets sorted by name, and then a nil name. The
-// caller must compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a valid map.
+// LoadMap rebuilds the map for the given log size from the saved bucket hashes. At startup, a node thus reads one hash for about
+// every ten subjects, instead of every row. Successive calls of nextBucket must return the buckets sorted by name, and then a nil
+// name. The caller must compare the result's root with the known root. The error's kind is Damaged if the buckets do not form a
+// valid map.
 func LoadMap(logSize int64, nextBucket func() (name []byte, h Hash, err error)) (Map, error) {
 	l := loader{next: nextBucket}
 	if err := l.advance(); err != nil {

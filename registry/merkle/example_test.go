@@ -26,8 +26,7 @@ func (r rows) Next() (merkle.Key, merkle.Row, error) { return merkle.Key{}, nil,
 func Example() {
 	passport := merkle.RecordKey("did:dcann:fr:bciqgtx7wlmessfxvwna5f33y6k6pry47vn3easchjntadmn6vgaw7za")
 
-	// The last three arguments are the sequence number, the time in milliseconds, and the commitment to the signed
-	// operation.
+	// The last three arguments are the sequence number, the time in milliseconds, and the signed operation's commitment.
 	leaf, err := merkle.NewLeaf(merkle.TypeCreate, passport, 0, 1795000000000, [32]byte{1})
 	if err != nil {
 		log.Fatal(err)

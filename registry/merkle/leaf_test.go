@@ -72,7 +72,7 @@ func TestStatusIsDerivedFromLeafTypes(t *testing.T) {
 	}
 }
 
-// TestUnneededRowVersionsAreDropped checks that a row has exactly the versions that older maps need.
+// A row keeps an older opening only while the map at one of the kept log sizes needs that opening.
 func TestUnneededRowVersionsAreDropped(t *testing.T) {
 	t.Parallel()
 	opening := func(n uint64) Opening { return Opening{Count: n, Status: Active} }

@@ -73,7 +73,8 @@ func (l Log) Root() Hash {
 func (l Log) Append(leaves ...Leaf) (Log, []TileSegment) {
 	var segments []TileSegment
 	edge := append(make([]Hash, 0, bits.Len64(uint64(l.size+int64(len(leaves))))+1), l.edge...)
-	// segments[open[level]-1] receives the level's next hash. open[level] is 0 until the level has a segment.
+	// For each tile level, open[level] is 1 plus the index in "segments" of the segment that receives the level's next hash. It
+	// is 0 until the level has a segment.
 	open := make([]int, 0, 4)
 
 	for _, leaf := range leaves {

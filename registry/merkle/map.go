@@ -136,8 +136,8 @@ func (b *builder) bucket(old tree, p prefix, changes []SubjectChange) (tree, err
 }
 
 // build consumes the source's subjects whose keys begin with p, and returns their subtree. A subtree is a bucket if it has at
-// most bucketSize subjects, regardless of insertion order. The argument "old" is the bucket's stored hash, or zero if there is
-// none.
+// most bucketSize subjects, regardless of insertion order. The argument "old" is the hash that is stored for the bucket p, or
+// zero if there is none. build does not store an unchanged hash again.
 func (b *builder) build(p prefix, old Hash) (tree, error) {
 	n, err := b.peek(p)
 	if err != nil {

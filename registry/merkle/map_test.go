@@ -155,8 +155,7 @@ func rowAfter(store *memStore, k Key) (Key, Row, error) {
 	return c.Next()
 }
 
-// TestMapIsIndependentOfInsertionOrder puts the same subjects into maps in different orders and batches. Roots and
-// buckets must be equal.
+// The test puts the same subjects into maps in different orders and batches. Roots and buckets must be equal.
 func TestMapIsIndependentOfInsertionOrder(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))

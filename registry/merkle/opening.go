@@ -40,7 +40,7 @@ func (s SubjectStatus) AccreditationPart() SubjectStatus { return s & orgBits }
 func (s SubjectStatus) after(t LeafType) SubjectStatus {
 	switch t {
 	case TypeCreate, TypeUpdate, TypeRecover, TypeTransfer, TypeArrived:
-		// TypeTransfer leaves the passport active until it has moved, because a transfer can still be undone.
+		// A passport stays active after a TypeTransfer leaf, because a transfer can still be undone.
 		return s&orgBits | Active
 	case TypeDeactivate:
 		return s&orgBits | Deactivated

@@ -61,7 +61,6 @@ func TestAlteredMapProofIsRejected(t *testing.T) {
 	}
 }
 
-// VerifyMapProof rejects proofs that hash to their root, but come from a tree that breaks the map's rules.
 func TestProofFromMalformedMapIsRejected(t *testing.T) {
 	t.Parallel()
 	for _, m := range malformedTrees() {
@@ -108,7 +107,7 @@ func TestAbsenceProofIsUnique(t *testing.T) {
 	}
 }
 
-// The test corrupts the row next to the requested subject, in the same bucket. Prove must then fail.
+// The test corrupts the row of another subject in the requested subject's bucket. Prove, BuildMap and Update must notice.
 func TestMapOperationsDetectCorruptRow(t *testing.T) {
 	t.Parallel()
 	m, contents, store := randomMap(t, 10)
@@ -135,7 +134,6 @@ func TestMapOperationsDetectCorruptRow(t *testing.T) {
 	wantKind(t, err, Invalid)
 }
 
-// LoadMap rejects buckets that do not form a valid map.
 func TestLoadMapRejectsInvalidBuckets(t *testing.T) {
 	t.Parallel()
 

@@ -23,8 +23,8 @@ func (r Row) OpeningAt(logSize int64) Opening {
 // size returns the log size of the row's newest version.
 func (r Row) size() int64 { return int64(binary.BigEndian.Uint64(r)) }
 
-// WithOpening returns a new row in which o is the opening from this log size on. keptLogSizes identifies the
-// older maps that must stay provable. WithOpening drops the versions that none of these maps needs.
+// WithOpening returns a new row in which o is the opening from logSize on. keptLogSizes are the log sizes of the older maps that
+// must still serve proofs. WithOpening drops the versions that none of these maps needs.
 func (r Row) WithOpening(logSize int64, o Opening, keptLogSizes ...int64) Row {
 	row := make(Row, 0, (1+len(keptLogSizes))*versionSize)
 	row = o.append(binary.BigEndian.AppendUint64(row, uint64(logSize)))

@@ -46,7 +46,7 @@ func (s *source) read(p prefix, hash Hash) error {
 // The method change applies the given changes to the subjects that were just read.
 func (s *source) change(changes []SubjectChange) {
 	old := s.next
-	// The new list is appended to s.next, after the old list, and so starts at this index.
+	// The changed list is built in s.next, after the old list. The variable "read" is the index at which it starts.
 	read := len(s.next)
 	for _, c := range changes {
 		for ; len(old) > 0 && compare(&old[0].key, &c.Key) <= 0; old = old[1:] {

@@ -297,7 +297,7 @@ func mapVectors(t *testing.T, leaves []Leaf) (all []mapVector) {
 
 			for _, bad := range forgeProofs(proof, k) {
 				if bad.why == "too long" && m.note != "one subject" {
-					continue // the two "too long" proofs of the one-subject map are enough
+					continue // one map is enough to illustrate the "too long" forgeries
 				}
 				v.Refused = append(v.Refused, proofVector{bad.why, bad.key[:], bad.proof})
 			}

@@ -116,7 +116,7 @@ func (m *InMemoryMap[T]) Prefetch(leaves []Leaf) {
 	}
 }
 
-// address returns a pointer into a branch or a subject, without reading that memory.
+// The method address returns a pointer into the branch or subject that l refers to, without reading that memory.
 func (m *InMemoryMap[T]) address(l link) *Hash {
 	if l < 0 {
 		return (*Hash)(&m.subjects.at(^l).key)

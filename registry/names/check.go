@@ -65,8 +65,8 @@ func CheckNotDeceptive(name string) error {
 // other than names.
 func CheckVisibleText(text string) error { return check(text, space) }
 
-// check rejects each character whose kind is lower than the argument "from". There are two exceptions: single spaces inside the
-// text, and joiners that affect rendering.
+// check rejects each character whose kind comes before the argument "from" in the list of kinds. There are two exceptions: single
+// spaces inside the text, and joiners that affect rendering.
 func check(text string, from kind) error {
 	runes := []rune(text)
 	for i, c := range runes {
@@ -116,8 +116,8 @@ func joins(text []rune, i int) bool {
 // The class.scripts bits for Latin, and for the two scripts whose letters resemble Latin ones.
 const latin, cyrillic, greek = 1 << 0, 1 << 1, 1 << 2
 
-// checkWord checks that the characters of a word may be combined. The argument "at" is the word's offset in the name, for error
-// messages.
+// checkWord checks that the scripts, digits and combining marks in a word may appear together. The argument "at" is the word's
+// offset in the name, for error messages.
 func checkWord(word []rune, at int) error {
 	const every = 1<<len(scriptNames) - 1
 	together := uint32(every) // the scripts common to all characters

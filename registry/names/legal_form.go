@@ -9,7 +9,7 @@ var legalForms = strings.Split("ab ag aps as bv co company corp corporation eg e
 	"nv ohg oy plc sa sarl sas se sl spa srl sro ug", " ")
 
 // WithoutLegalForm removes trailing legal forms, such as "ltd", from the words of a name, because people often omit them. The
-// words must be folded and contain no full stops.
+// words must be in the form that FoldForSearch returns, and contain no full stops.
 func WithoutLegalForm(words []string) []string {
 	for len(words) > 1 && slices.Contains(legalForms, words[len(words)-1]) {
 		words = words[:len(words)-1]

@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// CheckNotDeceptive accepts ordinary organisation names in many scripts. The names are real or realistic.
 func TestCheckNotDeceptiveAcceptsRealNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{

@@ -2,8 +2,9 @@ package names
 
 import "slices"
 
-// The table ignorable lists the code points of the kind "invisible" that are printable, because they are letters, marks or
-// punctuation. Emoji variation selectors are an example. All other invisible code points are format characters.
+// The table ignorable lists the code points that names must not contain (the kind "invisible"), but that unicode.IsPrint accepts.
+// They are letters, marks or punctuation, such as emoji variation selectors. All other invisible code points are format
+// characters.
 var ignorable = [][2]rune{
 	{0x0149, 0x0149}, {0x034f, 0x034f}, {0x0673, 0x0673}, {0x0f77, 0x0f77}, {0x0f79, 0x0f79}, {0x115f, 0x1160},
 	{0x17a3, 0x17a4}, {0x17b4, 0x17b5}, {0x180b, 0x180d}, {0x180f, 0x180f}, {0x2329, 0x232a}, {0x3164, 0x3164},

@@ -59,8 +59,8 @@ type History struct {
 	// Closings holds one proof for each move that the passport has completed. Only the last page includes them.
 	Closings []Closing `json:"closings,omitempty"`
 
-	// To is the country to which a passport has moved. After the old country's registry has purged the passport's entries, only a
-	// bundle from the new country can prove the move.
+	// To is the country to which a passport has moved. The old country's registry later deletes the passport's entries. From then
+	// on, only a bundle from the new country can prove the move.
 	To registry.Country `json:"to,omitzero"`
 }
 
@@ -79,7 +79,7 @@ type Entry struct {
 type Placement struct {
 	Disclosure string   `json:"disclosure"`
 	Map        Bytes    `json:"map"`
-	Chain      *Bytes32 `json:"chain,omitzero"` // the strand's hash chain, without the entry in Last
+	Chain      *Bytes32 `json:"chain,omitzero"` // the strand's hash chain just before the entry in Last
 	Last       *Entry   `json:"last,omitzero"`  // absent if the provider has made no statement
 }
 
@@ -246,8 +246,8 @@ func (e *Entry) leaves() uint64 {
 }
 
 // SkipTo drops the entries that the client has already verified. The argument verifiedLeaves is the number of log leaves that
-// those entries produce. SkipTo does nothing if the cut would fall between two leaves of one entry. The dropped entries need no
-// check, because Verify compares the client's own history with the map.
+// those entries produce. An entry can produce two leaves, and SkipTo does nothing if verifiedLeaves would split such an entry.
+// The dropped entries need no check, because Verify compares the client's own history with the map.
 func (h *History) SkipTo(verifiedLeaves uint64) {
 	at := h.From
 	rest := h.Entries

@@ -24,8 +24,8 @@ func (b *Bundle) Part() []byte {
 }
 
 // WithPart reassembles a record's bundle from recordPartJSON, which must be the output of Part. The receiver must be the policy's
-// bundle. Like a bundle that was requested for a single record, the result includes the policy only if the record has entries to
-// validate. The error's kind is Unverifiable.
+// bundle, which supplies the seal. The result includes the policy only if the record has entries to validate, as a bundle for a
+// single record does. The error's kind is Unverifiable.
 func (b *Bundle) WithPart(recordPartJSON []byte) (*Bundle, error) {
 	var p part
 	if len(recordPartJSON) > MaxBundle || jws.DecodeJSON(recordPartJSON, &p) != nil || p.Record == nil {

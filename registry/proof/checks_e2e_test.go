@@ -77,7 +77,8 @@ func TestEveryVerifierCheckIsCoveredByTestVector(t *testing.T) {
 	t.Logf("%d checks", len(checks))
 }
 
-// printEnforcedChecks disables each failing check in turn, and prints its name if the forged vector is then accepted.
+// printEnforcedChecks finds the checks that fail for each forged vector, and disables them one at a time. It prints a check's
+// name if the vector is accepted without that check.
 func printEnforcedChecks(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join(bundlesDir, "invalid_*"))
 	check(t, err)

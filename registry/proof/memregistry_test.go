@@ -22,8 +22,7 @@ const originFR = "registry.example/fr"
 // start is the initial clock of every memRegistry: 17 November 2026.
 const start = registry.Millis(1_794_900_000_000)
 
-// memRegistry is a registry in memory. It applies the same rules as a node, and builds proof bundles from what it has
-// stored.
+// memRegistry is a registry in memory. It applies the same rules as a node, and builds proof bundles from its stored data.
 type memRegistry struct {
 	testing.TB
 	now       registry.Millis

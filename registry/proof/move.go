@@ -14,7 +14,8 @@ import (
 // MaxClosing is the maximum size of a Closing as JSON, in bytes.
 const MaxClosing = 128 << 10
 
-// Closing proves that a source registry closed a passport for a move. It is that registry's bundle, without the record's entries.
+// Closing proves that the registry which a passport has left closed the passport, that is, logged it as moved. A Closing is that
+// registry's bundle, without the record's entries.
 type Closing struct {
 	Log    string  `json:"log"`
 	Seal   Seal    `json:"seal"`
@@ -60,7 +61,8 @@ func (v *verifier) openClosing(c *Closing, id registry.ID) (closed, error) {
 	return closed{country, c.Seal.Epoch, c.Seal.Root, source.policies, opening}, err
 }
 
-// The method stay returns the policies of the country that holds the record after the entries replayed into s so far.
+// The method stay returns the policies that apply to the record's next entry. They are the policies of the country that the
+// record is in after the entries that s already holds.
 func (v *verifier) stay(s *Subject) (policies, error) {
 	in := closed{country: v.log.country, policies: v.policies}
 	if s.arrivals < len(v.closings) {
@@ -156,8 +158,8 @@ func (s *Subject) ClosedIn() map[registry.Country]uint64 {
 	return numbers
 }
 
-// The method "in" returns s if it is from the given country's log. Otherwise the result has only the passport's opening in that
-// country, from s.left. s can be nil.
+// The method "in" returns what s says about the given country's log. If s was proved in another country, the result holds only
+// the opening with which the passport left the given country. Otherwise the result is s itself, which can be nil.
 func (s *Subject) in(country registry.Country) *Subject {
 	if s == nil || s.country == "" || s.country == country {
 		return s

@@ -76,7 +76,7 @@ func (v *verifier) applyPolicy(s *Subject, e *Entry) error {
 // policyInForce is the policy against which an entry is validated.
 type policyInForce struct {
 	registry.Policy
-	first bool // the entry was logged no later than the log's first policy, so an unlogged policy may have applied
+	first bool // the entry is no newer than the log's first policy, so an earlier policy, which the log lacks, may have applied
 }
 
 // The method "at" returns the policy that applied to entries logged at the time t. Log entries with the same timestamp (from one

@@ -43,7 +43,8 @@ func (v *verifier) strands(b *Bundle) error {
 	return v.strandsIn(b, record, &v.answer.Strands)
 }
 
-// The method version verifies the strands of a bundle whose Version field is set. The record's history can be nil.
+// The method version verifies the strands of a bundle that shows the record as of the operation b.Version. The record's history
+// can be nil.
 func (v *verifier) version(b *Bundle, history *registry.Replay) error {
 	if history != nil {
 		for _, o := range history.Operations() {
@@ -168,7 +169,7 @@ func signed(a *registry.Acceptance, logged registry.Logged, provider *registry.R
 	if provider.Keyring().Counts(a, logged) {
 		return true, nil
 	}
-	for _, o := range provider.Operations() { // look for a former key that is no longer valid
+	for _, o := range provider.Operations() { // the statement is invalid, but is genuine if a former key signed it
 		if r := o.Operation.Record; r != nil && a.Verify(r) == nil {
 			return false, nil
 		}

@@ -30,7 +30,7 @@ type Subject struct {
 	closedIn map[registry.Country]uint64         // see ClosedIn
 	arrivals int
 
-	// The field "older" is the latest earlier Subject that has a history. It is used if the field "history" is nil.
+	// If the field "history" is nil, the field "older" is the most recent Subject for the same key that has a history.
 	older *Subject
 }
 
@@ -39,12 +39,12 @@ type Status struct {
 	Status registry.OrgStatus
 	Reason string
 	Time   registry.Millis // registry time
-	After  uint64          // seq of the preceding operation
+	After  uint64          // seq of the organisation's last operation before this status
 }
 
 // Remembered rebuilds a Subject for a client that stored only the verified opening. logOrigin names the log that proved the
-// opening. Pass "" if the registry has since begun a new log. lastComplete is the client's last Subject with a history for the
-// same key and log, or nil. lastComplete can be older than the opening.
+// opening. Pass "" if the registry has since begun a new log. lastComplete is nil, or the client's newest Subject that has the
+// same key and log, and includes a history. lastComplete can be older than the opening.
 func Remembered(k merkle.Key, verified merkle.Opening, logOrigin string, lastComplete *Subject) *Subject {
 	if lastComplete != nil && (lastComplete.Opening == verified || lastComplete.Opening.Count > verified.Count) {
 		return lastComplete

@@ -95,7 +95,6 @@ func TestOnlyValidTrustFileIsAccepted(t *testing.T) {
 	}
 }
 
-// A cosignature made by the library of transparency-dev is accepted.
 func TestCosignatureFromTransparencyDevLibraryIsAccepted(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

@@ -68,7 +68,6 @@ func TestVerifyReturnsProvenRecordsAndStrands(t *testing.T) {
 	}
 }
 
-// A bundle that includes its providers' histories can be verified without earlier results.
 func TestSelfContainedBundleNeedsNoEarlierResults(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -79,7 +78,6 @@ func TestSelfContainedBundleNeedsNoEarlierResults(t *testing.T) {
 	}
 }
 
-// A bundle can prove that an identifier was never registered.
 func TestBundleCanProveThatRecordIsAbsent(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)

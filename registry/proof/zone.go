@@ -14,8 +14,8 @@ import (
 type Zone struct {
 	Accreditation []jws.Multikey // the only keys that the country's policy may list
 
-	// Ever returns a Trust with a country's current and former logs, or nil. It is used to verify that a passport left that
-	// country.
+	// Ever returns a Trust that lists both the current and the former logs of a country, or nil. Verify uses that Trust to check
+	// the proof that a passport left the country.
 	Ever func(registry.Country) *Trust
 }
 

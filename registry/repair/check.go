@@ -55,8 +55,9 @@ func (m Mark) RepairsNeededFor(record *proof.Subject) NeededRepairs {
 	return n
 }
 
-// checkErased accepts an erasure if the marked record was already deactivated or erased, or if the record has gained enough
-// entries for a deactivation and an erasure. The erasure's signer cannot be checked, because the entries are gone.
+// checkErased returns the repairs for a record that has been erased. None is needed if the mark shows the record as already
+// deactivated or erased. None is needed either if the record has gained enough entries for a deactivation and an erasure. The
+// erasure's signer cannot be checked, because the entries are gone.
 func (m Mark) checkErased(record *proof.Subject) NeededRepairs {
 	const deactivateAndErase = 2
 	ended := m.Status.RecordPart() == merkle.Erased || m.Status.RecordPart() == merkle.Deactivated
@@ -75,7 +76,8 @@ func (m Mark) checkCount(record *proof.Subject) (n NeededRepairs) {
 		n.Owner = m.fewer(record)
 	}
 
-	// The backup had fewer than m.Count entries, so a status that is entry number m.Count or later was signed after the restore.
+	// If the restore lost an entry, the backup had fewer than m.Count entries. A status that is entry number m.Count or later was
+	// therefore signed after the restore, and needs no repair.
 	was := m.Status.AccreditationPart()
 	suspensionEnded := was == merkle.OrgSuspended && record.OrgStatus() != registry.OrgSuspended
 	accredited := was == merkle.OrgPending && record.OrgStatus() == registry.OrgActive
@@ -90,10 +92,10 @@ func (m Mark) fewer(record *proof.Subject) string {
 		record.Opening.Count, m.Count)
 }
 
-// checkOperations returns what the owner must do, or "".
+// checkOperations returns what the record's owner must do to repair a lost operation, or "" if no repair is needed.
 func (m Mark) checkOperations(record *proof.Subject) string {
-	// The variable "base" is the record of the last operation that was not undone. A "recover" operation also starts from that
-	// record.
+	// The variable "base" is the record as of the previous operation, ignoring operations that were undone. A "recover" operation
+	// also starts from that record.
 	var base *registry.Record
 	confirm := false
 	for _, o := range record.History().Operations() {
@@ -108,7 +110,8 @@ func (m Mark) checkOperations(record *proof.Subject) string {
 			continue
 		}
 
-		// Compare iat, not log times. An operator could log an older lost operation again, which would give it a new log time.
+		// Compare iat, which the signer sets, and not the time of the log entry. After a restore, the registry's operator could
+		// log an older lost operation again, and its entry would look new.
 		isNew := op.Iat > m.operation.Iat
 		if isNew && m.byOwner(op, base) {
 			return ""

@@ -34,7 +34,8 @@ type operationMark struct {
 	Name      digest
 	Keys      digest // hash of the current rotation keys and listed keys
 	Strongest digest // hash of the owner's strongest rotation key
-	// Iat is the highest iat of all operations. It may not be the last operation's iat, because signers' clocks differ.
+	// Iat is the latest signing time of all the record's operations. The last operation's iat may be earlier, because signers'
+	// clocks differ.
 	Iat     int64
 	Leaving bool // the operation is a transfer
 }
@@ -76,8 +77,8 @@ func MarkOf(record *proof.Subject, checkpoint proof.Checkpoint) Mark {
 	return m
 }
 
-// keysOf hashes a record's rotation keys and listed keys. It ignores the IDs and order of the listed keys, which confer no
-// rights.
+// keysOf hashes a record's rotation keys and its other keys. It ignores the IDs and the order of the other keys, because neither
+// affects what a key may sign.
 func keysOf(r *registry.Record) digest {
 	listed := make([]string, len(r.Keys))
 	for i, k := range r.Keys {

@@ -72,7 +72,7 @@ func (s Shape) validate(record map[string]any) (month string, _ error) {
 	}
 	err := c.validator.Validate(record)
 	if invalid, ok := errors.AsType[*jsonschema.ValidationError](err); ok {
-		// The library lists the reasons in random order. Taking the smallest makes the error deterministic.
+		// The validator lists the violations in random order. Report the first in sort order, so that the error is deterministic.
 		err = errors.New(slices.Min(c.reasons(invalid)))
 	}
 	if date, ok := record[s.date].(string); ok && s.Dated && err == nil {

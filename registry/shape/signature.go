@@ -67,8 +67,8 @@ type Signature struct {
 var signatureLine = regexp.MustCompile(`^[ \t]*\{[ \t]*"dcann_signature"[ \t]*:[ \t]*"([^"]*)"[ \t]*\}$`)
 
 // CutSignature splits a file into its record lines and its signature. The signature is nil if the file is unsigned. The
-// "passport" argument identifies the holder whose vault stores the file. A signature is false if it is malformed, or was made for
-// other lines, another passport or another shape. CutSignature then returns the lines, and an error with the reason
+// "passport" argument identifies the holder whose vault stores the file. CutSignature rejects a signature that is malformed, or
+// was made for other lines, another passport or another shape. It then returns the lines, and an error with the reason
 // FalseSignature.
 func (s Shape) CutSignature(fileContent []byte, passport registry.ID) (lines []byte, _ *Signature, _ error) {
 	trimmed := bytes.TrimRight(fileContent, " \t\r\n")

@@ -246,7 +246,7 @@ func complete(v any) bool {
 }
 
 // The method confirm checks that a write took effect, and closes the response's empty body. It trusts the status only if the
-// response has the gate's headers. If a proxy has stripped those headers, it calls readBack instead.
+// response has the gate's headers. Otherwise it calls readBack, which must report whether the gate has stored the write.
 func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
 	answer.Body.Close()
 	if hasGateHeaders(answer.Header) {

@@ -61,8 +61,8 @@ func unsafe(c rune) bool {
 	return unicode.IsControl(c) || c > 0x7f && unicode.Is(unicode.Bidi_Control, c)
 }
 
-// storedPercent stands in for a "%" that precedes two hexadecimal digits. Some servers would decode a sequence such as "%20" a
-// second time, and older clients reject a listing that contains one.
+// storedPercent replaces a "%" that precedes two hexadecimal digits in a file name. Some servers would decode a sequence such as
+// "%20" a second time, and older clients reject a listing that contains such a sequence.
 const storedPercent = "\u2052" // ⁒
 
 // StoredName returns the form of a name that URLs and listings use: "a%20b" becomes "a⁒20b". Session converts names
