@@ -97,7 +97,8 @@ func (n *network) has(kind faultKind, server string) bool {
 	return slices.ContainsFunc(n.faults, func(f *fault) bool { return f.kind == kind && f.share == 1 && f.covers(server) })
 }
 
-// deliver writes a healthy server's response, altered by the fault. A lost response stays lost after the fault has ended.
+// deliver writes a healthy server's response, altered by the fault. If the fault drops the response, the request hangs until the
+// client cancels it, even after the fault has ended.
 func (f fault) deliver(w http.ResponseWriter, r *http.Request, healthy *httptest.ResponseRecorder) {
 	switch f.kind {
 	case noResponse, frozen:

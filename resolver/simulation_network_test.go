@@ -145,7 +145,7 @@ func (n *network) urlsOf(country string) string {
 	return "https://" + country
 }
 
-// transport returns the product's own transport, connected to this network.
+// transport returns the resolver's production HTTP transport, connected to this simulated network.
 func (n *network) transport() http.RoundTripper {
 	config := &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "simulation", CurvePreferences: []tls.CurveID{tls.X25519}}
 	config.RootCAs.AddCert(certificate().Leaf)

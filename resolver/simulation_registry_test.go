@@ -91,7 +91,7 @@ func (b *busyRegistry) write() {
 	b.versions[id] = append(b.versions[id], version{b.state.HeadOperation(id).Name, v.Time})
 }
 
-// The method floor returns, for each identifier, the highest sequence number that a caller has seen. A later result with a lower
+// The method floor returns the highest sequence number that callers have seen for each identifier. A later result with a lower
 // number would be a rollback.
 func (b *busyRegistry) floor(ids []registry.ID) (seqs []uint64) {
 	b.mu.Lock()

@@ -154,7 +154,8 @@ func (r *run) take(n int) (ids []registry.ID) {
 	return ids
 }
 
-// The method finish checks that all work ends by itself. Package synctest then fails the test if a goroutine outlives Close.
+// The method finish waits for the resolver's background work to end, and fails the test if that takes too long. If the test has
+// failed, finish logs the setup, the faults and the seed. Package synctest catches any goroutine that outlives Close.
 func (r *run) finish() {
 	for end := time.Now().Add(2 * resolver.GenerousTimeout); r.resolver.LeakedResources() != nil; time.Sleep(time.Second) {
 		if time.Now().After(end) {

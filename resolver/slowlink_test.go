@@ -21,7 +21,7 @@ import (
 // slowLink is a transport whose responses share a limited bandwidth. It sends them round-robin, one chunk at a time.
 type slowLink struct {
 	next      http.RoundTripper
-	chunkSize int           // chunk size in bytes
+	chunkSize int           // in bytes
 	each      time.Duration // time to send 1,000 bytes
 	turn      chan struct{}
 	proofs    atomic.Int64 // number of record proofs in all responses
@@ -166,8 +166,8 @@ func (d *distant) resolveBatch(dids []string) error {
 	return errors.Join(errs...)
 }
 
-// One full-size prefetch request would take longer than Options.Timeout on this link. Meanwhile, the test keeps changing the
-// preferred node, as single lookups would.
+// On this link, a prefetch request of the maximum size would take longer than Options.Timeout. During the batch, the test keeps
+// changing the preferred node, as concurrent single lookups would.
 func TestBatchOverSlowLinkFetchesEachProofOnce(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		dids := d.passports(200)

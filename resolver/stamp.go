@@ -27,8 +27,8 @@ type Stamp struct {
 // slotVersion is the version that a Cache value had when it was read. Values in the same slot share one version.
 type slotVersion struct{ slot, version uint32 }
 
-// countryDependency records the trusted keys under which a country's cached answer was used, and the period for which the answer
-// is valid.
+// countryDependency records that a result used a cached answer from a country. It holds the keys that were trusted at the time,
+// and the period for which the answer is valid.
 type countryDependency struct {
 	country   registry.Country
 	signers   *proof.Trust
@@ -41,7 +41,7 @@ type period struct{ from, until time.Time }
 
 func (p period) has(t time.Time) bool { return !t.Before(p.from) && t.Before(p.until) }
 
-// invalidate makes sure that s is never current. s may be nil.
+// invalidate makes Resolver.Current report false for s from now on. s may be nil.
 func (s *Stamp) invalidate() {
 	if s != nil {
 		s.invalid = true

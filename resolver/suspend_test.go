@@ -27,7 +27,7 @@ func TestExtendedTTLExpiresWhileMachineSleeps(t *testing.T) {
 	f.restart()
 	f.mustResolve(f.Alice)
 
-	// Wait for a poll after the fetch, since only such a poll extends the answer's TTL.
+	// Wait until the resolver polls the country's log again. Only a poll after the fetch extends the cached answer's TTL.
 	fetched := time.Now()
 	testkit.Eventually(t, "a poll", func() bool {
 		return f.resolver.fetcher.followers.of(rogue.DefaultCountry).state.Load().polled.After(fetched)

@@ -58,8 +58,8 @@ func (r Registry) trustVersion() trustVersion {
 type Federation interface {
 	Trust
 
-	// Remaining returns the countries that can still be queried, if the given country has left the federation. Otherwise it
-	// returns nil.
+	// Remaining returns nil if the given country has not left the federation. If it has left, Remaining returns the countries
+	// that can still be queried.
 	Remaining(left registry.Country) []registry.Country
 }
 

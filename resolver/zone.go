@@ -33,7 +33,7 @@ type Zone struct {
 
 func (r Registry) zoneStale() bool { return r.Zone != nil && r.Zone.Stale }
 
-// loggedZone is the zone version that a registry was proved to follow, and the time of that proof.
+// loggedZone is the root zone version that a registry's log records, and the time at which the resolver verified it.
 type loggedZone struct {
 	version registry.ZoneVersion
 	at      time.Time
@@ -83,7 +83,7 @@ func (l *lookup) provePolicyAndZone(ctx context.Context) (*proof.Answer, error) 
 	return a, l.recordZone(a.Zone)
 }
 
-// proveZone verifies and remembers the registry's zone version, and compares it with ours.
+// proveZone fetches and verifies the registry's zone version, and passes it to recordZone.
 func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 	a, err := l.proveSubject(ctx, merkle.ZoneKey())
 	if err != nil {
@@ -98,9 +98,9 @@ func (l *lookup) recordZone(theirs registry.ZoneVersion) error {
 	return l.proved.compareZones(l.country, l.zone)
 }
 
-// beginZoneCheck starts provePolicyAndZone, normally at most once per DefaultRefresh. While the registry's zone is newer than
-// ours or conflicts with ours, every call starts a check. The check runs in parallel with the lookup's own request, and l.verify
-// waits for it.
+// beginZoneCheck starts provePolicyAndZone in parallel with the lookup's own request, and l.verify waits for the result. The
+// check normally runs at most once per DefaultRefresh. It runs on every call while the registry's zone is newer than ours, or
+// conflicts with ours.
 func (l *lookup) beginZoneCheck() {
 	if l.zone == nil {
 		return

@@ -73,9 +73,9 @@ func (l *lookup) signOfNewerZone(failure error) string {
 	return strings.Join(names, " ")
 }
 
-// diagnoseUnknownKey decides whether a verification failure may be due to an outdated root zone. The board admits a key before a
-// registry uses it, but our copy of the zone can lag. An unknown key is therefore reported as Stale, until a refresh confirms
-// that the board has not admitted the key. Any other error is returned unchanged.
+// diagnoseUnknownKey handles a verification failure that is caused by an unknown key. The board adds a key to the root zone
+// before a registry uses it, but our copy of the zone can lag. The failure is therefore reported as Stale, until a refresh
+// confirms that the newest zone lacks the key too. Any other error is returned unchanged.
 func (l *lookup) diagnoseUnknownKey(ctx context.Context, refusal error) error {
 	// An unknown key shows up in one of two ways: it has signed a checkpoint, or the country's policy lists it.
 	key := l.unknownKeyIn(l.refused)
@@ -128,7 +128,7 @@ func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
 	return key
 }
 
-// unknownKey returns the name and hash of the key that has signed the checkpoint in a tlog-proof. It returns "" if any
+// unknownKey returns the name and hash of an unknown key that has signed the checkpoint in a tlog-proof. It returns "" if any
 // signature names a known key, because a newer zone cannot change whether that signature is valid.
 func unknownKey(log string, known *proof.Trust) (key string) {
 	c, _ := (&proof.Bundle{Log: log}).Checkpoint() // an unparsable checkpoint has no signatures

@@ -46,8 +46,8 @@ func newAccess(c *Company, conn *connection) *Access {
 	return a
 }
 
-// next returns the state for a new connection, and keeps the former strand URLs usable. If the successor grant has as many paths
-// as the old grant, the paths are matched by position.
+// next returns the state for a new connection. The old grant's strand URLs stay usable where possible. If a path is not in the
+// new grant, it maps to the new path at the same index, provided that both grants have the same number of paths.
 func (s *state) next(conn *connection) *state {
 	paths := map[string]string{}
 	maps.Copy(paths, s.paths)

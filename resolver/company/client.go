@@ -75,8 +75,8 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.send(next, r)
 }
 
-// readAtFormerURL reports whether r is a read that failed because the gate has a new URL. Such a read can be retried. A write
-// cannot be retried, since the gate may have stored the data. After a failed read or write, the next request goes to the new URL.
+// readAtFormerURL reports whether r is a read that failed because the gate has a new URL, and so can be retried. A write cannot
+// be retried, since the gate may have stored the data. In both cases, the next request goes to the new URL.
 func (t transport) readAtFormerURL(s *state, r *http.Request, answer *http.Response, err error) bool {
 	noAnswer := err != nil && grant.ReasonOf(err) == ""
 	notFound := err == nil && answer.StatusCode == http.StatusNotFound

@@ -36,7 +36,6 @@ func TestCompanyCanReadAndAppendUntilRevoked(t *testing.T) {
 		t.Fatalf("the grant's issuer: got %s, want %s", got, s.alice.ID)
 	}
 
-	// The company can read, append and list.
 	s.noError(read(a, location))
 	receipt, err := a.Append(t.Context(), location, upload("socks"))
 	s.noError(err)
@@ -56,7 +55,6 @@ func TestCompanyCanReadAndAppendUntilRevoked(t *testing.T) {
 		t.Errorf("DELETE by the company: got %s, want a refusal", answer.Status)
 	}
 
-	// A revocation ends all access.
 	rogue.Must(s.alice.SessionAt(s.vault).Revoke(t.Context(), a.Grant().Name))
 	s.wantReason(grant.Revoked, read(a, location))
 	s.wantReason(grant.Revoked, errOf(a.Files(t.Context(), location)))
@@ -109,7 +107,7 @@ func TestMismatchedWalletResponseIsRejected(t *testing.T) {
 	s := newScene(t)
 	good := s.request.Approved(s.alice.GiveGrant(s.vault, s.approval()))
 
-	// Redirects that deny the request, or have a wrong parameter.
+	// The wallet's redirect denies the request, or has a wrong parameter.
 	for answer, reason := range map[string]grant.Reason{
 		s.request.Denied(): company.Denied,
 		strings.Replace(s.request.Denied(), "state=", "state=x", 1): company.WrongAnswer,
@@ -123,7 +121,7 @@ func TestMismatchedWalletResponseIsRejected(t *testing.T) {
 		s.wantReason(reason, errOf(s.company.Accept(t.Context(), s.request, query(answer))))
 	}
 
-	// Grants that differ from the request.
+	// The grant differs from the request.
 	for _, edit := range []func(*grant.Content){
 		func(c *grant.Content) { c.Nonce = "of another request" },
 		func(c *grant.Content) { c.Exp++ },
@@ -134,7 +132,7 @@ func TestMismatchedWalletResponseIsRejected(t *testing.T) {
 		s.wantReason(company.WrongAnswer, errOf(s.accept(s.alice.GiveGrant(s.vault, c))))
 	}
 
-	// A grant that was already replaced.
+	// The grant has already been replaced.
 	first := s.alice.GiveGrant(s.vault, s.approval())
 	s.replace(first, s.vault, s.vault, s.path)
 	s.wantReason(grant.Replaced, errOf(s.accept(first)))

@@ -139,7 +139,7 @@ func (c *Company) replacedAt(ctx context.Context, provider registry.ID, name gra
 	return replaced
 }
 
-// errStillHonoured is the Cause of an Expired error for a grant that has expired, but for which the gate still issued a token.
+// errStillHonoured is the Cause of an Expired error if the gate has issued a token for the expired grant.
 var errStillHonoured = errors.New("the gate has issued a token")
 
 // inForce rejects a grant that is no longer valid, even if a dishonest gate has issued a token for it. The current time comes
@@ -252,8 +252,9 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 		conn, err = c.successor(ctx, old, last, replaced)
 		last = replaced.Successor
 
-		// An inactive provider could name another customer's grant as the successor. A gate does not return a revoked or expired
-		// grant, so we cannot check who owns such a successor. The error thus does not prove that the stored grant has ended.
+		// An inactive provider could name another customer's revoked or expired grant as the successor. A gate does not return
+		// such a grant, so we cannot check who owns it. The successor's error therefore does not prove that the stored grant has
+		// ended.
 		viaInactive = viaInactive || replaced.Cause == errInactiveProvider
 		if viaInactive && (errors.Is(err, grant.Revoked) || errors.Is(err, grant.Expired)) {
 			return nil, grant.Errorf(grant.ProviderInactive,

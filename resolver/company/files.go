@@ -34,8 +34,8 @@ func (a *Access) stateFor(ctx context.Context, location string, refused *state) 
 	return s, path, nil
 }
 
-// The method retrying runs the callback, and passes it the current session and the grant's path for the location. If the callback
-// fails and a new token or a new gate URL may help, the callback runs once more.
+// The method retrying calls the callback with the current session and the grant's path for the location. If the callback fails,
+// and a new token or a new gate URL may help, the method retries once.
 func (a *Access) retrying(ctx context.Context, location string, do func(_ *vault.Session, path string) error) error {
 	s, path, err := a.stateFor(ctx, location, nil)
 	if err != nil {

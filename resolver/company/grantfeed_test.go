@@ -32,7 +32,7 @@ func TestPollingIdleFeedSendsOneRequest(t *testing.T) {
 		return slices.Equal(news.Changed, []grant.Name{g.Name})
 	})
 
-	// Poll again, with nothing new.
+	// Poll again, although the feed has no new entries.
 	var requests atomic.Int64
 	s.vault.SetHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)

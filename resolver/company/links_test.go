@@ -32,7 +32,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 	}
 	accept := func(links ...string) error { return errOf(s.accept(s.alice.GiveGrant(s.vault, showing(links...)))) }
 
-	// A valid link, without claims.
+	// The grant carries a valid link, without its claims.
 	access := rogue.Must(s.accept(s.alice.GiveGrant(s.vault, showing(attestation.Show()))))
 	s.noError(read(access, access.Locations()[0]))
 	if l := access.Link(grant.LinkMobile); l.Iss != telecom.ID || len(l.Claims) != 0 {
@@ -42,7 +42,7 @@ func TestIdentityLinksInGrantAreVerified(t *testing.T) {
 		t.Errorf("bank link: got %+v, want none", l)
 	}
 
-	// A link that is missing, not signed by an attestor, forged or expired.
+	// A link is rejected if it is missing, not signed by an attestor, forged or expired.
 	s.wantReason(company.WrongAnswer, accept())
 	s.wantReason(grant.AttestorInactive, accept(s.shop.AttestMobileNumber(s.alice).Show()))
 	forger := telecom

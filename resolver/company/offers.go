@@ -53,8 +53,8 @@ func (c *Company) Offer(ctx context.Context, l grant.Listing, validFor time.Dura
 //
 // The error's reason is WrongAnswer, OfferEnded, or a reason from Resume. With grant.Replaced, the error names the successor.
 func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, redirectQuery url.Values) (*Access, *grant.Offer, error) {
-	// A response to an offer has no matching grant.Request, so check it against an empty request. That rejects any response with
-	// a "state" parameter.
+	// readAnswer needs a grant.Request, but an offer has none, so pass an empty one. readAnswer then rejects any response that
+	// has a "state" parameter.
 	provider, name, err := readAnswer(new(grant.Request), redirectQuery)
 	if err != nil {
 		return nil, nil, err

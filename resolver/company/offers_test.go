@@ -24,7 +24,7 @@ func servedOffer(p *company.Offers) *grant.Offer {
 	answer := httptest.NewRecorder()
 	p.ServeHTTP(answer, nil)
 	line := answer.Body.String()
-	return rogue.Must(grant.ParseOffer(line[:len(line)-1])) // without the newline
+	return rogue.Must(grant.ParseOffer(line[:len(line)-1]))
 }
 
 func TestAcceptOfferRequiresMatchingGrant(t *testing.T) {

@@ -40,8 +40,8 @@ func (c *Company) Receipts(ctx context.Context, provider registry.ID, afterCurso
 }
 
 func (c *Company) receipts(ctx context.Context, provider registry.ID, after string, yield func(Receipt) bool) error {
-	// An error that occurs after the first receipt is saved here instead of being returned to atGate. Otherwise atGate could
-	// retry, and yield the same receipts again.
+	// Once a receipt has been yielded, an error is saved here instead of being returned to atGate. Otherwise atGate could retry,
+	// and yield the same receipts again.
 	var late error
 	err := c.atGate(ctx, provider, defaultTTL, func(d discovered) error {
 		begun := false
@@ -130,9 +130,9 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
 
-	// Chains.Add reports a gap if the predecessor of r is not in the chain. The gap is harmless if the predecessor is void, or
-	// came before the cursor. In those cases, restart the chain at r. Chains.Add then finds r already in the chain, and accepts
-	// it as a duplicate. Never restart a chain that has ended, for example with a revocation.
+	// Chains.Add reports a gap if r's predecessor is not in the chain. That gap is harmless if the predecessor is void, or came
+	// before the cursor, so restart the chain at r in those cases. Chains.Add then accepts r as a duplicate of the chain's last
+	// receipt. Never restart a chain that has ended, for example with a revocation.
 	last := l.chains[r.Grant]
 	void := l.void[r.Grant]
 	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
@@ -175,7 +175,7 @@ func (c *Company) GiveUp(ctx context.Context, unwantedGrant *grant.Grant) (*gran
 		if err == nil && r.Event == grant.EventRevoked {
 			return r, nil
 		}
-		if err != nil && !errors.Is(err, grant.ProviderInactive) { // the holder may have moved to another provider
+		if err != nil && !errors.Is(err, grant.ProviderInactive) { // an inactive provider may still name a successor
 			return nil, err
 		}
 

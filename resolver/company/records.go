@@ -50,7 +50,7 @@ func (m Months) Check() error {
 
 func (m Months) has(month string) bool { return month >= m.From && (m.To == "" || month <= m.To) }
 
-// prefix returns the common prefix of all months in the range.
+// prefix returns the common prefix of m.From and m.To, which every month in the range shares.
 func (m Months) prefix() string {
 	n := 0
 	for n < min(len(m.From), len(m.To)) && m.From[n] == m.To[n] {

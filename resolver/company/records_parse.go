@@ -70,8 +70,8 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	return &f
 }
 
-// The method "repeats" reports whether the same company has already signed this line in a file for this month. It also remembers
-// the line for later calls.
+// The method "repeats" reports whether this line has already appeared in a file of the same month that the same company signed.
+// It also remembers the line for later calls.
 func (r *recordReader) repeats(by registry.ID, line []byte) bool {
 	key := signedLine{by, sha256.Sum256(line)}
 	seen := r.signed[key]

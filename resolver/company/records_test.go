@@ -50,7 +50,6 @@ func (s *scene) put(name string, lines ...[]byte) {
 	s.noError(s.alice.SessionAt(s.vault).Put(s.Context(), s.path, "purchase/"+name, upload(string(bytes.Join(lines, []byte("\n"))))))
 }
 
-// download reads a file as Alice.
 func (s *scene) download(name string) []byte {
 	answer := rogue.Must(s.alice.SessionAt(s.vault).Get(s.Context(), s.path, name))
 	defer answer.Body.Close()

@@ -37,8 +37,8 @@ func (c *Company) relocated(ctx context.Context, provider registry.ID, url strin
 	ctx, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 
-	// Query the registry at most once per recheckEvery, and otherwise use only the cache. This lookup runs even after a 404 for a
-	// missing file, so an unresponsive registry would otherwise delay every request for such a file.
+	// Query the registry at most once per recheckEvery, and otherwise use only the cache. An ordinary 404 for a missing file
+	// triggers this lookup too. Without the limit, an unresponsive registry would delay every such 404.
 	query := resolver.Query{RecordOnly: true, Fresh: c.takeRecheck(provider)}
 	if !query.Fresh {
 		query.Miss = func(registry.Country) error { return resolver.Unreachable }

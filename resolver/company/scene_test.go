@@ -88,8 +88,8 @@ func (s *scene) newAccess() *company.Access {
 	return rogue.Must(s.accept(s.alice.GiveGrant(s.vault, s.approval())))
 }
 
-// replace creates and returns a successor of the given grant. It stores the successor at the vault "to", and marks the given
-// grant as replaced at the vault "from".
+// replace creates and returns a successor of the given grant. The parameter "to" is the vault that stores the successor, and
+// "from" is the vault that marks the given grant as replaced.
 func (s *scene) replace(old *grant.Grant, from, to *gatetest.Vault, path string) *grant.Grant {
 	c := old.Successor(s.Now())
 	c.Aud = to.ID
@@ -116,7 +116,6 @@ func (s *scene) wantReason(reason grant.Reason, err error) {
 	}
 }
 
-// errOf returns only the error of a call.
 func errOf[T any](_ T, err error) error { return err }
 
 // read fetches a.txt, the initial file of every test strand, and checks its content.

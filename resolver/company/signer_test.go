@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/resolver/company"
 )
 
-// Alice approves on her phone, and renews the grant on her tablet. The phone's session ends only if the phone's key is removed.
+// Alice signs a grant on her phone, and renews it on her tablet. The phone's session ends only if the phone's key is removed.
 func TestSessionEndsWhenApprovingKeyIsRemoved(t *testing.T) {
 	for name, want := range map[string]grant.Reason{"kept": "", "removed": grant.KeyGone} {
 		t.Run(name, func(t *testing.T) {
@@ -34,7 +34,7 @@ func TestSessionEndsWhenApprovingKeyIsRemoved(t *testing.T) {
 	}
 }
 
-// Alice approves on one device, and signs in on another. The session ends only if the second device's key is removed.
+// Alice signs a grant on one device, and signs in on another. The session ends only if the second device's key is removed.
 func TestSessionEndsWhenSignInKeyIsRemoved(t *testing.T) {
 	for removed, want := range map[string]grant.Reason{"neither": "", "the approving device": "", "the signed-in device": grant.KeyGone} {
 		t.Run(removed, func(t *testing.T) {

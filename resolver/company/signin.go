@@ -56,9 +56,9 @@ func (c *Company) SignIn(ctx context.Context, request *grant.Request, redirectQu
 		return nil, err
 	}
 
-	// Check the request again, against the company's current record. The request was valid when it was signed, so report a
-	// registry.Invalid error as an expired request. This lookup must not be linearizable, or one unpublished change to the
-	// company's record would block all sign-ins to the company.
+	// Check the request against the company's current record. The request was valid when it was signed, so a registry.Invalid
+	// error is reported as grant.Expired. This lookup must not be linearizable, or one unpublished change to the company's record
+	// would block all sign-ins to the company.
 	self := resolver.Party(c.resolver.Find(ctx, string(c.by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	if err := request.Check(self, now); errors.Is(err, registry.Invalid) {
 		return nil, grant.Errorf(grant.Expired, "%v", err)

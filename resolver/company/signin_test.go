@@ -46,7 +46,7 @@ func TestSignInProvesControlOfPassport(t *testing.T) {
 		t.Errorf("access: got %+v, want none", in.Access)
 	}
 
-	// Responses with invalid content.
+	// SignIn rejects a statement with the wrong audience, nonce or time, and reports a denial.
 	take := func(answer url.Values) error { return errOf(s.company.SignIn(t.Context(), s.request, answer)) }
 	changed := func(change func(*grant.SignInContent)) url.Values {
 		c := grant.SignInContent{Aud: s.shop.ID, Nonce: s.request.Nonce, Iat: time.Now().Unix(), Exp: time.Now().Unix() + 300}
@@ -68,7 +68,7 @@ func TestSignInProvesControlOfPassport(t *testing.T) {
 	})))
 	s.wantReason(company.Denied, take(query(s.request.Denied())))
 
-	// A grant that was not asked for, and wrong signers.
+	// SignIn rejects a grant that was not requested, and a statement signed with the wrong key.
 	s.wantReason(company.WrongAnswer, errOf(s.signIn(s.alice.Grant, g)))
 	s.wantReason(grant.KeyGone, errOf(s.signIn(s.alice.Auth, nil)))
 	s.wantReason(grant.PassportInactive, errOf(s.signIn(s.shop.Signer, nil)))

@@ -36,8 +36,8 @@ type Status struct {
 	Grant *grant.Grant
 }
 
-// expiryGrace is how long an unusable grant stays Paused after it has expired. The grace is needed because the holder may have
-// renewed the grant at a vault that is temporarily unreachable.
+// expiryGrace is how long after its expiry an unusable grant still counts as Paused instead of Ended. The holder may have renewed
+// the grant at a vault that is temporarily unreachable.
 const expiryGrace = 7 * 24 * time.Hour
 
 // Status reports whether a stored grant is Active, Paused or Ended. g must have come from Accept or OnReplaced. If Status finds a
@@ -132,9 +132,9 @@ func voidedBy(self *resolver.Result, g *grant.Grant) grant.Reason {
 	return ""
 }
 
-// checkOwnKey fails if the company's record does not list the company's signing key. Gates reject an unlisted key, so none would
-// report a successor, and a renewed grant would seem to end at its original expiry. A closed company has no keys but passes the
-// check, because its grants have really ended.
+// checkOwnKey fails if the company's record does not list the company's signing key. Gates reject an unlisted key, so Status
+// could not learn of a renewal, and would report a renewed grant as Ended after its original expiry. A deactivated company has no
+// keys but passes the check, because its grants have really ended.
 func (c *Company) checkOwnKey(ctx context.Context) error {
 	key := c.by.Key.Public().Multikey()
 	isOwn := func(k registry.Key) bool {

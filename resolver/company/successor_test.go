@@ -116,7 +116,7 @@ func TestInvalidSuccessorGrantIsRejected(t *testing.T) {
 		}
 	}
 
-	// A grant that is its own successor.
+	// The gate names the grant as its own successor.
 	claimSuccessor(s.vault, 1000, s.vault.ID, old.Name)
 	s.wantReason(company.FalseSuccessor, errOf(s.company.Resume(t.Context(), old)))
 

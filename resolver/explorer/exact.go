@@ -48,7 +48,7 @@ func exactQueries(typed string) []wire.OrganisationQuery {
 	return []wire.OrganisationQuery{query, other}
 }
 
-// namePrefix returns the name prefix to search for. It drops trailing full stops, which the registered name may lack.
+// namePrefix returns the prefix to use in a search by name. It drops trailing full stops, which the registered name may lack.
 func namePrefix(typed string) string { return cmp.Or(strings.TrimRight(typed, "."), typed) }
 
 // withOtherArticle adds a leading "the" to a name, or removes it if present. It returns "" if the text is empty, or looks like a

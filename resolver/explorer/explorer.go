@@ -105,7 +105,7 @@ var errBusy = errors.New("the explorer is busy")
 
 var busy = message(http.StatusTooManyRequests, "Too many lookups", "The explorer is busy. Try again in a minute.")
 
-// visit is an Explorer together with the client that it is serving, for per-client rate limits.
+// visit pairs an Explorer with the client that it is serving, so that requests count against that client's rate limit.
 type visit struct {
 	*Explorer
 	from limit.ClientSource

@@ -35,8 +35,8 @@ type decision struct {
 // errOutdated means that a cached result does not match the record's history: the record has changed, or was erased.
 var errOutdated = errors.New("the record has changed since it was fetched")
 
-// historyOf returns one page of r's history. The page has the operations whose sequence numbers are lower than the "before"
-// argument. If that argument is not a number, historyOf returns the newest page.
+// historyOf returns one page of r's history. The parameter "before" is a sequence number, and the page lists the operations that
+// precede it. If that parameter is not a number, historyOf returns the newest page.
 func (e visit) historyOf(ctx context.Context, r *resolver.Result, before string) (*history, error) {
 	record, err := e.config.Resolver.History(ctx, r, resolver.Query{Miss: e.chargeRequest})
 	if err != nil {

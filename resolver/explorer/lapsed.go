@@ -39,7 +39,7 @@ func scanLapsed(ctx context.Context, node *client.Client, typed string) ([]wire.
 	starts := []string{namePrefix(typed)} // a prefix search suffices: a node lists exact matches before longer names
 	if queries == nil {
 		starts = append(starts, withOtherArticle(typed))
-		if end := strings.IndexAny(starts[0], " .,"); end > 0 { // the punctuation after the first word may differ
+		if end := strings.IndexAny(starts[0], " .,"); end > 0 { // also try the first word alone: punctuation may differ
 			starts = append(starts, starts[0][:end])
 		}
 	}

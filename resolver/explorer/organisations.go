@@ -24,8 +24,9 @@ const (
 	perCountry   = 6 // rows per country in a search of all countries
 	proofsAtOnce = 4
 
-	// rowCost is the rate-limit cost of verifying one result row, as a fraction of a request. Rows are cheap because they are few
-	// and mostly cached. An identifier lookup costs more, because a visitor can make up any number of identifiers.
+	// rowCost is what verifying one search result costs against the rate limit, as a fraction of a request. The cost is low
+	// because organisations are few and mostly cached. A lookup by identifier costs more, because a visitor can make up any
+	// number of IDs.
 	rowCost = 0.1
 
 	scanTime = 2 * time.Second // time limit of a scan; the first page is exempt

@@ -165,7 +165,7 @@ func (e visit) providerNames(ctx context.Context, strands []wire.Strand) map[reg
 			return err
 		})
 	}
-	_ = work.Wait() // for a failed lookup, the page shows the provider's ID
+	_ = work.Wait() // if a lookup fails, the page shows the provider's ID instead of its name
 
 	names := map[registry.ID]string{}
 	for _, r := range found {

@@ -89,7 +89,7 @@ func NewAPI(lookupConfig lookup.Config, apiConfig APIConfig, log *slog.Logger) (
 	}
 
 	s := &API{Server: shared, records: p}
-	s.RejectionCounter("misses") // creates the counter at 0
+	s.RejectionCounter("misses") // export the counter as 0 before the first rejection
 	// A resolver accepts no writes. It has this gauge only so that it exports the same metrics as a node.
 	s.RegisterBudgetGauge("lines", func() float64 { return 0 })
 
@@ -226,9 +226,9 @@ func (b batchLookups) View(r *http.Request, w lookup.Query) (*view.Record, error
 	return v, err
 }
 
-// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and exceeds that age. The parameter
-// "bare" is true if the response has no metadata. In that case, dropOutdated also withholds the endpoints of foreign providers
-// whose proofs are too old.
+// dropOutdated enforces MaxStaleKeyAge. It returns an error if an active record is stale and exceeds that age. Set the parameter
+// "bare" if the response has no metadata that could mark it as stale. dropOutdated then also withholds the endpoints of foreign
+// providers whose stale proofs exceed that age.
 func (p *resolverRecords) dropOutdated(found *resolver.Result, bare bool) error {
 	isOutdated := func(proved resolver.Proof) bool {
 		return proved.Stale && time.Duration(p.Now()-proved.AsOf.Millis())*time.Millisecond > p.MaxStaleKeyAge

@@ -57,8 +57,8 @@ func TestShutdownInterruptsLongPoll(t *testing.T) {
 	}
 }
 
-// A change feed page takes about 500 KB. A queued request is not yet charged to the memory budget, so the server must not build
-// that request's page early.
+// A change feed page takes about 500 KB. A request is not charged to the memory budget while it is queued, so the server must not
+// build the page until the request has left the queue.
 func TestQueuedChangeFeedRequestUsesLittleMemory(t *testing.T) {
 	const requests, mostBytes = 100, 100 << 10
 	r := rogue.New()

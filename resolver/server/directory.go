@@ -62,7 +62,7 @@ func (s *Server) Countries(ctx context.Context) (all []ServedCountry) {
 	return all
 }
 
-// CountryCodes returns the codes of Countries.
+// CountryCodes returns the codes of the countries that Server.Countries lists.
 func (s *Server) CountryCodes(ctx context.Context) (codes []registry.Country) {
 	for _, c := range s.Countries(ctx) {
 		codes = append(codes, c.Code)

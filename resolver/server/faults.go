@@ -36,7 +36,7 @@ type faults struct {
 	files   error      // the result of the last read of the files
 }
 
-// noteDamage is pebble.EventListener.DataCorruption.
+// noteDamage is the callback for pebble.EventListener.DataCorruption. It records the corruption for the readiness check.
 func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
 	f.damage.Store(new(cause.FileDamaged.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), damageAdvice)))
 }

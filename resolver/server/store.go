@@ -43,7 +43,7 @@ type store struct {
 	now        func() time.Time
 	reserve    uint64                       // Config.MinFree
 	locks      [1 << 14]*semaphore.Weighted // see the method store.lock
-	syncing    atomic.Int64                 // writes that wait for an fsync
+	syncing    atomic.Int64                 // number of writes that are waiting for an fsync
 	faults     faults
 	background *backgroundErrors
 }

@@ -259,8 +259,8 @@ func TestTransientErrorDoesNotAdviseDeletingCache(t *testing.T) {
 	})
 }
 
-// While many writes are waiting, each fsync is delayed by a timer. The tests of the whole program run a resolver in virtual time,
-// where that timer must fire even though other calls are waiting for the writer's lock.
+// While many writes are waiting, a timer delays each fsync. Other tests run a whole resolver in virtual time. There, the timer
+// must fire even while goroutines are blocked on the lock that the writer holds.
 func TestDelayedSyncFinishesInVirtualTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // longer than the resolver's longest backoff, so the warning does not disappear between retries.
 const remembered = 15 * time.Minute
 
-// unknownLog records that a registry has responded from a log that the trust file does not list.
+// unknownLog records that a registry's response came from a log that the trust file does not list.
 type unknownLog struct {
 	signers *proof.Trust
 	seen    time.Time

@@ -36,9 +36,9 @@ const (
 )
 
 const (
-	freshFor = 90 * time.Second // a fresh row includes every change that is older than this
-	// The lease is how long a consumer may use the fresh rows after a heartbeat. freshFor minus lease must exceed the 60 s
-	// between the seals of an idle registry, or that registry's rows would not stay fresh.
+	freshFor = 90 * time.Second // how far a fresh row may lag behind the registry
+	// The lease is how long a consumer may use the fresh rows after a heartbeat. An idle registry seals its log only every 60 s.
+	// freshFor minus lease must exceed that interval, or such a registry's rows would not stay fresh.
 	lease          = 10 * time.Second
 	heartbeatEvery = 2 * time.Second
 )
@@ -86,7 +86,7 @@ func digestOf(found LookupResult) uint64 {
 	return maphash.Bytes(digestSeed, text)
 }
 
-// oldestFresh returns the earliest row.asOf for which a row stays fresh throughout a lease that begins now.
+// oldestFresh returns the minimum row.asOf that a row needs in order to stay fresh until the end of a lease that begins now.
 func oldestFresh(now time.Time) wire.Time {
 	return wire.Time(registry.MillisOf(now.Add(lease - freshFor)))
 }

@@ -17,8 +17,8 @@ import (
 // need a lookup. The feed's guarantees are documented at resolver.Resolver.Changes.
 
 const (
-	// followFrom is the number of rows that must depend on a country before its log is followed. If Env.RoundInterval exceeds
-	// shortestRest, the threshold is multiplied by their ratio.
+	// The Watch follows a country's log once followFrom rows depend on that country. If Env.RoundInterval is n times
+	// shortestRest, with n > 1, polling is cheaper, and the threshold is n times as high.
 	followFrom = 100
 
 	// longestLag is how long a country's log may be unavailable before the Watch returns to polling that country's rows in
@@ -156,7 +156,7 @@ func markChanged(rows []*row, changed map[string]bool) {
 	}
 
 	for _, matched := range byToken {
-		if len(matched) == 1 { // the change affects only this row; a provider's token can match several rows
+		if len(matched) == 1 { // a token that several rows share is a provider's, and is not urgent
 			matched[0].want(urgent)
 		}
 	}
@@ -167,8 +167,8 @@ func (r *row) want(p priority) {
 	r.tracked = false
 }
 
-// The method track records which tokens and countries a row's new result depends on, and when the row is next due. The parameter
-// "began" is the time at which the lookup started.
+// The method track records which change feed tokens and countries a row's new result depends on, and when the row needs its next
+// lookup. The parameter "began" is the time at which the lookup started.
 func (r *row) track(found LookupResult, began time.Time) {
 	r.tracked = found.Tokens != nil && r.wanted == inRound
 	// Tokens can be nil, for example if a provider's country is down. Keep the old tokens then, so that the feed can still

@@ -126,7 +126,7 @@ func (w *Watch) finish(j *job) error {
 		var facts recorddiff.Facts
 		facts, r.failure = j.outcome(i)
 		if facts == nil {
-			if j.priority != inRound { // the row's last result may be outdated, so the row is no longer fresh
+			if j.priority != inRound { // the lookup was meant to fetch a possible change, so the row is not fresh
 				r.asOf = 0
 			}
 			continue

@@ -36,7 +36,7 @@ type row struct {
 	busy    bool     // a running job includes this row
 	failure *failure // why the last lookup failed, or nil
 
-	tokens    []string           // the tokens of the last result that had any; see resolver.Result.Watch
+	tokens    []string           // change feed tokens from the last result that had any; see resolver.Result.Watch
 	countries []registry.Country // the countries of the record and its providers
 	// tracked is true if every change since the last result is sure to appear in the feed under one of the row's tokens.
 	tracked bool

@@ -29,7 +29,7 @@ const (
 // span is an inclusive range of log positions.
 type span struct{ first, last uint64 }
 
-// errUnlisted means that a record has moved, so its history does not give the positions of all its log entries.
+// errUnlisted means that a record has moved to or from another country. Its history then does not locate all its log entries.
 var errUnlisted = errors.New("the record has moved")
 
 // readPast calls the callback for the records' published log entries, and for some unrelated entries in between. It returns the

@@ -27,9 +27,9 @@ type rounds struct {
 
 	left   []*row         // the rows that the running round has not reached
 	looked int            // number of rows looked up in the running round
-	first  map[string]int // by status: how many rows got their first result since the last round
+	first  map[string]int // number of rows, by status, that got their first result since the last round
 
-	missing map[string]int // by error kind: how many rows had no result after the last round
+	missing map[string]int // number of rows, by error kind, that had no result after the last round
 	// warned holds the outages that were already reported. An entry is removed once lookups stop failing with its error kind.
 	warned    map[outage]bool
 	untrusted int // number of identifiers whose country is not in the trust file or zone

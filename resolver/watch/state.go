@@ -84,9 +84,9 @@ func (w *Watch) defaultState(state StateFileConfig) (own string, shared recorddi
 	return own, recorddiff.SharedResultsFile(filepath.Join(dir, sharedName(state)))
 }
 
-// sharedName returns the name of the shared state file. It hashes only the inputs that stay the same when a list's identifiers
-// change. These inputs still distinguish a manual check of one identifier from a nightly job that reads a pipe. The manual check
-// therefore uses a different file, and cannot hide a change from the nightly job.
+// sharedName returns the name of the shared state file. The name must survive a change to a list's identifiers, so it hashes the
+// list arguments instead of their content. A manual check of one identifier has no list argument, so it uses a different file
+// from a nightly job that reads a pipe. The manual check therefore cannot hide a change from that job.
 func sharedName(state StateFileConfig) string {
 	hash := sha256.New()
 	if state.Unverified { // a node's and a resolver's results differ, so keep them apart

@@ -44,8 +44,8 @@ func run(m *testing.M) (code int, err error) {
 		os.Setenv("GOFLAGS", "-ldflags=-w")
 	}
 
-	// Keep test commands out of the user's own wallet directory. Also keep them from waiting for proofs. Only the manual's
-	// commands wait for proofs.
+	// Keep test commands out of the user's own wallet directory. Also keep them from waiting for proofs, which only the commands
+	// from the manual need to do.
 	os.Setenv("XDG_DATA_HOME", filepath.Join(sharedDir, "share"))
 	os.Setenv("DCANN_PROOF_WAIT", "0")
 

@@ -94,7 +94,7 @@ func ownFile(name string, server ServerKind) func() (content, error) {
 	})
 }
 
-// swaggerFile returns a loader for a compressed file of Swagger UI.
+// swaggerFile returns a loader for one of Swagger UI's compressed files.
 func swaggerFile(name string) func() (content, error) {
 	return sync.OnceValues(func() (content, error) {
 		gzipped, err := swagger.FS.ReadFile(name)

@@ -49,8 +49,8 @@ func (g *Group[T]) RunningCount() int {
 // MaxFlightsPerName is the number of flights with the same name that a QueueingGroup runs concurrently.
 const MaxFlightsPerName = 2
 
-// QueueingGroup deduplicates work for callers that must not use work that started before their call. Such callers cannot join a
-// running flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per
+// QueueingGroup deduplicates work for callers that need a result from work that starts after their call. Such callers cannot join
+// a running flight, so they share the next one. However many callers there are, they cause at most MaxFlightsPerName fetches per
 // round trip.
 type QueueingGroup[T any] struct {
 	runner *Runner
@@ -95,8 +95,8 @@ func (g *QueueingGroup[T]) Len() int {
 	return len(g.running) + len(g.waiting)
 }
 
-// enqueue returns nil if f may start now. If f must wait and a flight with this name is already queued, enqueue returns that
-// flight. If no such flight is queued, enqueue queues f and returns it.
+// enqueue returns nil if f may start now. Otherwise it returns the queued flight that the caller must wait for. That flight is f,
+// unless another flight with this name was already queued.
 func (g *QueueingGroup[T]) enqueue(name string, f *Flight[T]) *Flight[T] {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -4,7 +4,7 @@ package follow
 type ChangeSummary struct {
 	From, To int64 // the table has read all leaves in [From, To)
 
-	// Each field below is the log size just after the described leaf, or 0 if the range has no such leaf.
+	// The two fields below hold a leaf's position plus one, or 0 if the range has no such leaf.
 	LastChange  int64 // the last leaf that changes any of the subjects
 	LastBarrier int64 // the last leaf that may affect every response, such as a policy change
 }

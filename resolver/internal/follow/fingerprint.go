@@ -34,8 +34,8 @@ func (f LogFingerprint) Matches(known LogFingerprint) bool {
 		return f == known
 	}
 
-	// f comes from a cursor in the old format, and holds the time of a proof. A proof's time is either the time of the last leaf,
-	// or the slightly earlier time of a witness.
+	// f comes from a cursor of release 0.21.0, and holds the time of a proof. That time is either the last leaf's timestamp or a
+	// witness's slightly earlier one, so allow a difference of one second.
 	later := known.LastLeafUnixSeconds() - f.LastLeafUnixSeconds()
 	return later == 0 || later == 1
 }

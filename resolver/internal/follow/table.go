@@ -59,7 +59,7 @@ func (t *LastChangeTable) ChangedSubjects(fromLeaf, toLeaf int64) (keys []ShortK
 	}
 
 	for _, leaf := range t.leaves[fromLeaf-t.from : toLeaf-t.from] {
-		if t.changes[leaf.subject] > fromLeaf { // skips seals and barriers (leaves that may affect every response)
+		if t.changes[leaf.subject] > fromLeaf { // false for a seal, and for a leaf that may affect every response
 			keys = append(keys, leaf.subject)
 		}
 	}
@@ -78,8 +78,8 @@ func (t *LastChangeTable) Fingerprint(logSize int64) (_ LogFingerprint, covered 
 	return t.leaves[logSize-1-t.from].fingerprint, true
 }
 
-// FirstLeafWorthReading returns the position of the oldest leaf that the table would keep after an overflow. Earlier leaves are
-// not worth reading.
+// FirstLeafWorthReading returns the position of the oldest leaf that the table would keep after an overflow. A caller should not
+// fetch earlier leaves, because the next overflow would drop them.
 func (t *LastChangeTable) FirstLeafWorthReading() int64 {
 	return max(0, t.SummarizeChanges().To-t.capacity*3/4)
 }

@@ -81,7 +81,7 @@ type CurrentLog struct {
 func (l CurrentLog) AdvanceToCheckpoint(c proof.Checkpoint, stillTrusted bool) (next CurrentLog, ok bool) {
 	next = CurrentLog{c.Origin, c.Epoch, l.Restarted}
 	switch {
-	case l.Origin == c.Origin: // the same log; a different stored timeline number can only come from a key that is no longer trusted
+	case l.Origin == c.Origin: // same log; a stored timeline number differs only if it came from a key that is no longer trusted
 	case l.TimelineNumber > c.Epoch && stillTrusted:
 		return l, false
 	case l.TimelineNumber != c.Epoch:

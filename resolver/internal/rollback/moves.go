@@ -49,9 +49,9 @@ func (a MoveHistory) ContinuityWith(source MoveHistory) HistoryContinuity {
 	return Contradicts
 }
 
-// continuesRepeated reports whether this history continues a repeated move. A move is repeated if the source registry lost the
-// move in a restore, and then closed the passport again in a later timeline. The source's new history may then have any length.
-// The history from before the restore is still valid, because the source's earlier log has signed it.
+// continuesRepeated reports whether the histories may differ because the source registry has repeated the move. The source does
+// so if it lost the move in a restore, and then closes the passport again in a later timeline. Its new history may have any
+// length. The destination's copy, from before the restore, is still valid, because the source's earlier log has signed it.
 func (a MoveHistory) continuesRepeated(source MoveHistory) bool {
 	closedAgainIn, known := source.ClosedIn[source.Country]
 	if !known { // the response was cached by an earlier release
@@ -90,17 +90,17 @@ func (a MoveHistory) includesLaterStay(destination MoveHistory) bool {
 	return false
 }
 
-// restoredSince reports whether the registry of a.Country was restored after the passport's earlier stay there was closed. The
-// source registry's history records the timeline in which that stay was closed. If the source has purged its history,
-// restoredSince reports whether the registry of a.Country was ever restored.
+// restoredSince reports whether a.Country's registry was restored after the passport last left that country. The source's history
+// records the timeline in which the passport left. If the source has purged its history, that timeline is unknown, and
+// restoredSince reports whether a.Country's registry was ever restored.
 func (a MoveHistory) restoredSince(source MoveHistory) bool {
 	closedIn, livedThere := source.ClosedIn[a.Country]
 	return (livedThere || source.purged()) && closedIn < a.TimelineNumber
 }
 
-// PredatesMoveFrom is called on a history that ends with a move abroad. It reports whether this history is older than the
-// passport's move out of the source registry. That happens when a passport returns to a country, and a lagging node there still
-// serves the "moved" pointer from the first stay.
+// PredatesMoveFrom reports whether this history, which ends with a move abroad, is older than the passport's move out of the
+// source registry. For example, a passport moves from xa to xb (the source) and back. A lagging node in xa then still says that
+// the passport has moved to xb.
 func (a MoveHistory) PredatesMoveFrom(source MoveHistory) bool {
 	shown := a.Openings[a.Country]
 	known := source.Openings[a.Country]
@@ -121,9 +121,9 @@ func (a MoveHistory) lacksStay(source MoveHistory) bool {
 	return carried < source.Openings[source.Country].Count
 }
 
-// CountLostMoves returns how many moves this history lacks because of a restore. If the result is n, the lost moves are the moves
-// out of sources[:n]. A move counts as lost if it returned the passport to an earlier country, and a restore in that country has
-// lost the return.
+// CountLostMoves returns how many of the passport's moves this history lacks because of a restore. A move is lost if the passport
+// returned to an earlier country, and a restore in that country has lost the return. If the result is n, the lost moves are those
+// out of sources[:n].
 func (a MoveHistory) CountLostMoves(sources []MoveHistory) int {
 	next := a
 	for i, source := range slices.Backward(sources) {

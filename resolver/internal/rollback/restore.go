@@ -71,9 +71,9 @@ func JudgeAfterRestore(f SubjectFacts) RestoreVerdict {
 	return Ignore
 }
 
-// RequiredMarks returns the marks (summaries of proved history) that a record must satisfy, oldest first. The stored mark may be
-// nil. If the high-water mark is newer than the stored mark, the record must satisfy both. The high-water mark can be newer if an
-// earlier release wrote it, or if a provider was proved without its history.
+// RequiredMarks returns the marks that a record is checked against after a restore, oldest first. A mark summarises history that
+// was proved earlier. The stored mark may be nil. If the high-water mark is newer than the stored mark, both are returned. That
+// happens if an earlier release wrote the high-water mark, or if a provider was proved without its history.
 func RequiredMarks(stored *repair.Mark, highWater HighWaterMark) []repair.Mark {
 	counted := repair.Mark{Opening: highWater.Opening, TimelineNumber: highWater.TimelineNumber}
 	switch {
@@ -111,8 +111,8 @@ func MustStoreMark(record *proof.Subject) bool {
 	// If a record has only its create operation, a restore either keeps the record or loses all of it. The high-water mark
 	// already detects such a loss.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0
-	// After a purge, do not overwrite the stored mark. It is needed if the destination country loses the passport's return in a
-	// restore.
+	// A country purges a passport's history after the passport has moved away. Do not overwrite the stored mark then. The mark is
+	// needed if the passport returns to an earlier country, and that country loses the return in a restore.
 	purged := record.Status() == registry.Moved && record.History() == nil
 	return !onlyCreated && !purged && !repair.LacksHistory(record)
 }

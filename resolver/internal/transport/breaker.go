@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// BreakerThreshold is the number of consecutive failed fetches that opens the breaker. A fetch is counted only if it reaches
-	// no node, and each record is counted only once.
+	// BreakerThreshold is the number of consecutive failed fetches that opens the breaker. A fetch counts only if it reaches no
+	// node, and repeated failures for the same record count once.
 	BreakerThreshold = 3
 
 	// The bounds of the backoff. After a fault has ended, callers may still get its error for up to MaxBackoff.
@@ -32,8 +32,8 @@ type Breaker struct {
 
 	mu    sync.Mutex
 	scope any
-	// unreached lists the records of the latest consecutive fetches that reached no node. It has at most BreakerThreshold
-	// entries.
+	// unreached holds the record IDs of the latest consecutive fetches that reached no node. The breaker opens when the list has
+	// BreakerThreshold entries.
 	unreached []string
 	country   outage // zero while the breaker is closed
 	probe     *probe // the one fetch that runs while the breaker is half open; otherwise nil
@@ -78,9 +78,9 @@ func (o outage) continuesAt(t time.Time) bool {
 	return o.cause != nil && t.Sub(o.until) <= MaxBackoff
 }
 
-// prolonged returns the outage after another failed fetch. The new pause is a quarter of the outage's duration, but at least
-// MinBackoff and at most MaxBackoff. MaxBackoff is measured from the start of the fetch, because the fault may have ended just
-// after the fetch began.
+// prolonged returns the outage after another failed fetch. The new pause lasts a quarter of the outage's duration so far, and at
+// least MinBackoff. Subject to that minimum, it ends at most MaxBackoff after the fetch began, because the fault may have ended
+// just after that moment.
 func (o outage) prolonged(cause error, began, now time.Time) outage {
 	if !o.continuesAt(began) {
 		o.since = now
@@ -110,9 +110,9 @@ func (b *Breaker) IsCountryDown(configID any) bool {
 	return b.scope == configID && b.country.continuesAt(b.probeStart())
 }
 
-// expectsFailure reports whether the next or running probe is likely to fail. Failure is likely under steady traffic, because a
-// probe then follows each pause, and the previous probe has just confirmed the outage. After an idle period, the outage may have
-// ended.
+// expectsFailure reports whether the next or running probe is likely to fail. Under steady traffic, a probe follows each pause,
+// so the previous probe has only just confirmed the outage, and another failure is likely. After an idle period, the outage may
+// well have ended.
 func (b *Breaker) expectsFailure(scope any) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// A budget allows a burst of hedgeBurst unnecessary hedges, and then one per responsesPerHedge responses. Duplicate requests and
-// attempts at other nodes each have their own budget. Together they add at most 10% load.
+// A hedge is an extra request that is sent while the original is slow. A budget allows a burst of hedgeBurst unnecessary hedges,
+// and then one per responsesPerHedge responses. Duplicate requests and attempts at other nodes have separate budgets, which
+// together add at most 10% load.
 const (
 	hedgeBurst        = 5
 	responsesPerHedge = 20
@@ -40,7 +41,7 @@ func (b *budget) add(debt int) {
 // The method earn credits the budget for one response.
 func (b *budget) earn() { b.add(-1) }
 
-// allowOne makes sure that the budget has a token.
+// allowOne adds a token to the budget if it has none.
 func (b *budget) allowOne() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

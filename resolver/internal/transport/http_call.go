@@ -120,9 +120,9 @@ func isFinalRefusal(response *http.Response) bool {
 	return isProblem && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests
 }
 
-// trace returns hooks that count the steps of connection setup as progress of this request, but not as progress of the node. A
-// hedge's DNS lookup and TCP connection do not reset the idle timeout, because the kernel accepts connections even for a process
-// that hangs.
+// trace returns hooks that count each step of connection setup as progress of this request, but not of the node. A hedge's DNS
+// lookup and TCP connection do not reset the request's idle timeout, because the kernel accepts connections even for a hung
+// process.
 func (t *httpCall) trace() *httptrace.ClientTrace {
 	connecting := func() {
 		t.advance(0)

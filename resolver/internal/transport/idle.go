@@ -10,8 +10,8 @@ import (
 // This file adapts a request's idle timeout to its node. A fixed timeout would cancel every request to a slow but working node.
 // The node would then look dead until it became fast again.
 
-// idleStretch is the maximum factor by which a request's idle timeout may exceed HedgingTransport.IdleTimeout. The stretched
-// timeout is capped at hangsAfter.
+// idleStretch is the maximum factor by which a request's idle timeout may exceed HedgingTransport.IdleTimeout. The timeout is
+// never extended beyond hangsAfter.
 const idleStretch = 5
 
 // idleState tracks a node's idle timeouts. Node.mu guards it.

@@ -57,9 +57,9 @@ type flow struct {
 	lastSlow           time.Time // the last time that the latency reached or exceeded shortestStall
 }
 
-// slowMemory is how long a node is still treated as slow after its measured latency has dropped. Duplicate requests bypass the
-// node's longest queue, so the latency drops before that queue has drained. If the node counted as fast as soon as its latency
-// dropped, duplicates could exceed the budget and fill the shorter queues again.
+// slowMemory is how long a node still counts as slow after its measured latency has dropped. Hedges often land in a shorter queue
+// at the node, so the latency drops before the longest queue has drained. Hedges to a fast node can bypass the budget, so
+// counting the node as fast too early would fill the shorter queues again.
 const slowMemory = 30 * time.Second
 
 // isSlow reports whether the average latency is high enough to look like a stall, or has been that high within the last
@@ -138,8 +138,8 @@ const (
 	unclear                    // the request is lost, or the node is slow
 )
 
-// diagnose classifies a pending request by the time of its last progress. Each duplicate already sent lengthens the
-// wait before the next one.
+// diagnose classifies a pending request by the time of its last progress. The more hedges the request already has, the longer it
+// must be idle before it counts as stalled.
 func (n *Node) diagnose(kind RequestKind, progress time.Time, hedges int) diagnosis {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -163,8 +163,8 @@ func (n *Node) diagnose(kind RequestKind, progress time.Time, hedges int) diagno
 		}
 	}
 
-	// At a slow node, most requests are overtaken by later ones. Duplicating them all would keep its queues from
-	// draining.
+	// A slow node often completes later requests before earlier ones, so that is no sign of a lost request. Hedging all such
+	// requests would keep the node's queues from draining.
 	if kind != LongPoll && !flows[0].isSlow() && n.all.newestDone.After(progress) {
 		return overtaken
 	}

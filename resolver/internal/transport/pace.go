@@ -35,9 +35,9 @@ func NewBulkRequestSizer(maxRecords int) BulkRequestSizer {
 // AdjustSize adjusts the size of later groups after a bulk request has ended. deliveredRecords is the number of records that the
 // request delivered, and deliveredBefore is the value of p.Delivered when the request began.
 //
-// The concurrent groups on a slow link should together hold as many records as the link delivers in TargetGroupDuration. The
-// link's rate is measured over all groups that arrived during the request. A fast request never reduces the size, because a small
-// request's duration is mostly round-trip time.
+// The link's rate is measured over all groups that arrived during the request. The size is chosen so that MaxGroupsOnSlowLink
+// concurrent groups take TargetGroupDuration at that rate. A fast request never reduces the size, because a small request's
+// duration is mostly round-trip time.
 func (p *BulkRequestSizer) AdjustSize(deliveredRecords, deliveredBefore int, took time.Duration) {
 	p.Delivered += deliveredRecords
 	meanwhile := p.Delivered - deliveredBefore

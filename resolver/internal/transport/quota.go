@@ -44,7 +44,6 @@ func (w RateLimitRetrier) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, err
 }
 
-// isRefused reports whether response, which may be nil, is a 429.
 func isRefused(response *http.Response) bool {
 	return response != nil && response.StatusCode == http.StatusTooManyRequests
 }

@@ -13,8 +13,8 @@ const (
 	retryBurst        = 16
 	responsesPerRetry = 10
 
-	// One retry per interval needs no token. If all callers are waiting for tokens, this free retry detects the end of the rate
-	// limit.
+	// One retry in each freeRetryEvery interval needs no token. Only successful responses earn tokens, so without this retry,
+	// requests that are all waiting for tokens would never notice that the rate limit has ended.
 	freeRetryEvery = time.Second
 
 	// After this many consecutive successes, the rate limit has probably ended. Each further success then earns a whole
@@ -24,9 +24,9 @@ const (
 
 type retryBudgetKey struct{}
 
-// WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for work that keeps arriving
-// regardless of how slowly the registry responds. A batch needs no budget, because it has few requests in flight. The same is
-// true of work that several lookups share.
+// WithRetryBudget returns a context whose requests need a token for each retry after a 429. Use it for single lookups, which keep
+// arriving however slowly the registry responds. A batch has few requests in flight, and so needs no budget. Nor does work that
+// several lookups share.
 func WithRetryBudget(ctx context.Context) context.Context {
 	return context.WithValue(ctx, retryBudgetKey{}, true)
 }
@@ -138,8 +138,8 @@ func (b *retryBudget) refund() {
 	b.repay(responsesPerRetry)
 }
 
-// repay reduces the debt. Each success in the current streak adds one token to the bucket's capacity, until the next
-// 429. The caller holds b.mu.
+// repay reduces the debt by the given number of responses. The debt can become negative, by up to one token for each success
+// since the last 429. The caller holds b.mu.
 func (b *retryBudget) repay(responses int) {
 	b.debt = max(-b.streak*responsesPerRetry, b.debt-responses)
 	b.wakeNewest()

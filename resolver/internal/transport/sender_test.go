@@ -116,7 +116,7 @@ func TestOnlyNeedlessHedgesConsumeBudget(t *testing.T) {
 	})
 }
 
-// The function "usually" returns a Node that has already measured many responses with the given latency.
+// The function "usually" returns a Node whose usual latency, measured over many responses, is the given one.
 func usually(latency time.Duration) *Node {
 	node := NewCountryState(time.Now).Node("a")
 	for range 50 {

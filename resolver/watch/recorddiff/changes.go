@@ -171,7 +171,7 @@ func Compare(previous, current Facts) (changes []Change, toStore Facts) {
 		switch {
 		case hiddenByOutage, awayForNow:
 			toStore[fact] = before
-		case after == unknown: // a new strand: its endpoint is reported once it is known
+		case after == unknown: // a new strand during an outage: report it once its endpoint is known
 			delete(toStore, fact)
 		case before == after, before == unknown, goneWithRecord: // nothing to report
 		default:

@@ -31,8 +31,8 @@ func (path SharedResultsFile) use(do func(*Store) error) error {
 	return errors.Join(err, s.Close())
 }
 
-// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups. After the
-// lookups, another job may already have stored newer results, and LoadLastFacts would return those.
+// LoadLastFacts returns the stored facts of each identifier, for Observation.Shared. Call it before the lookups. Otherwise it
+// could return results that another job stored meanwhile, which may be newer than those of the lookups.
 func (path SharedResultsFile) LoadLastFacts(ids []registry.ID) (map[registry.ID]Facts, error) {
 	last := map[registry.ID]Facts{}
 	readAll := func(tx *bolt.Tx) error {

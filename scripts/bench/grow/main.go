@@ -145,7 +145,7 @@ func (w *writer) create(numbers []int) error {
 	return out.Flush()
 }
 
-// inSample selects w.sample evenly spaced passport numbers.
+// inSample reports whether a passport number is in the sample, which consists of w.sample evenly spaced numbers.
 func (w *writer) inSample(number int) bool { return number*w.sample%w.people.Size < w.sample }
 
 // apply applies the commands as one Raft entry. It fails if any command is rejected.

@@ -45,7 +45,7 @@ func BenchmarkAuditorCrash(b *testing.B) {
 	b.ReportMetric(time.Since(began).Seconds(), "first-audit-s")
 	b.ReportMetric(float64(rogue.Must(c.auditor.PeakMemoryBytes())>>20), "auditor-peak-MiB")
 
-	// After 30 s without its witness quorum, a leader would publish a checkpoint anyway. The load must last longer than 30 s.
+	// After 30 s without its witness quorum, a leader publishes a checkpoint anyway. The load must continue past that point.
 	beforeCrash, duration := 20*time.Second, 90*time.Second
 	if testing.Short() {
 		beforeCrash, duration = time.Second, 3*time.Second

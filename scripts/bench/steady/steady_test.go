@@ -89,7 +89,8 @@ func (r *run) reportWrites(kind string, c measure.WriteCost) {
 	r.report(kind+", bytes to tables", c.PerWrite(c.TableBytes))
 }
 
-// roundSize returns the number of writes in a round: few enough that a small registry stays small.
+// roundSize returns the number of writes in a round. It is about a fifth of the registry's size, up to maxRound, so that the
+// measurement does not make a small registry large.
 func (r *run) roundSize() int { return min(maxRound, r.size/5+1) }
 
 // The method "creates" measures and reports the steady-state cost of creating a passport.

@@ -24,8 +24,8 @@ const (
 	logBytes       = 256 << 20
 )
 
-// passInterval returns how often an erasure scrub starts a pass over the tables, with the default settings. A pass takes half of
-// that interval.
+// passInterval returns the time between the starts of two erasure scrub passes over the tables, with the default settings. A pass
+// takes half of that interval.
 func passInterval(stateBytes int64) time.Duration {
 	return min(time.Duration(stateBytes/bytesPerPeriod+1)*scrubEvery, eraseWithin/3)
 }

@@ -68,7 +68,6 @@ func (c *checker) judge(s *history.PassportHistory) {
 	}
 }
 
-// The method add records a violation.
 func (c *checker) add(v history.Violation) {
 	c.log.Error("violation", "kind", v.Kind, "id", v.ID, "detail", v.Detail)
 	c.mu.Lock()

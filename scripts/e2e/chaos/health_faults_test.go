@@ -115,8 +115,8 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	return p, heal()
 }
 
-// awaitService sleeps for t.hold. Unless s.MayLead is set, it then waits for a healthy leader. Finally it waits for the registry
-// to accept and prove a write. It returns an error if either wait times out.
+// awaitService lets the fault last for t.hold, and then waits for the registry to accept and prove a new write. Unless s.MayLead
+// is set, it first waits for a leader other than the unhealthy node. It returns an error if either wait times out.
 func (t *trial) awaitService(ctx context.Context, s scene, unhealthy *fleet.Node, p *pauses) error {
 	timeutil.Sleep(ctx, t.hold)
 	err := testkit.PollUntilOK(ctx, unhealthyTimeout, testkit.ConditionAsErrorFunc("a fit node leads", func() bool {
@@ -144,8 +144,8 @@ func (t *trial) patient(ctx context.Context, leads bool) (nemesis.TargetVoter, e
 	return p, err
 }
 
-// pausesAt returns a client that measures pauses in service. The client prefers the given node, and falls back to the other
-// voters.
+// pausesAt returns a client that measures how long the registry's service is interrupted. The client prefers the given node, and
+// falls back to the other voters.
 func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err error) {
 	urls := first.URL()
 	for _, n := range t.fleet.VoterNodes() {

@@ -91,7 +91,7 @@ func (p *pauses) prove(ctx context.Context) (passport, error) {
 	return made, err
 }
 
-// servedSince returns nil if a passport that was sent after t has been acknowledged and proved.
+// servedSince returns nil if a passport whose create operation was sent after t has been acknowledged and proved.
 func (p *pauses) servedSince(t time.Time) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()

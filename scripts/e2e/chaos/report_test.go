@@ -17,7 +17,6 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/nemesis"
 )
 
-// The method report prints a summary of the run.
 func (t *trial) report() error {
 	violations, subjects, undecided := t.checker.found()
 	counts := t.load.Stats()

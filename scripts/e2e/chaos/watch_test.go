@@ -19,7 +19,7 @@ type watched struct {
 	changes int // a lower bound, because a leader may come and go between two polls
 }
 
-// The method watch polls for a new leader twice a second, and prints the progress every ten seconds.
+// The method watch polls for a new leader twice a second, and prints the run's progress every ten seconds.
 func (t *trial) watch(ctx context.Context) {
 	look := time.Tick(500 * time.Millisecond)
 	tell := time.Tick(10 * time.Second)

@@ -26,7 +26,7 @@ func (c *WriteCost) Add(other WriteCost) {
 	c.Reference.Add(other.Reference)
 }
 
-// PerWrite divides a total by the number of writes.
+// PerWrite returns the average per write of a total, such as c.TableBytes.
 func (c WriteCost) PerWrite(total int64) float64 { return float64(total) / float64(c.Writes) }
 
 // MeasureBatchWrites submits writeCount operations in batches, and returns their cost.
@@ -75,9 +75,9 @@ const (
 	quietTime    = 2 * time.Second        // compactions are considered done after this long without table writes
 )
 
-// watchTables calls the "load" function, and then waits until the state's files stop growing. It returns their total growth, and
-// the time at which the work ended. The growth includes files that were later deleted. Pebble only appends to its files, so the
-// growth equals the bytes written. While the load runs, watchTables calls the "meanwhile" function at each poll.
+// watchTables runs the callback "load", and then waits until the state's files stop growing. It returns their total growth,
+// including that of files since deleted, and the time at which the work ended. Pebble only appends to its files, so the growth
+// equals the bytes written. While the load runs, watchTables calls the callback "meanwhile" once per pollInterval.
 func (n *Node) watchTables(load func() error, meanwhile func()) (written int64, ended time.Time, err error) {
 	previous, err := n.tableSizes()
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/scripts/bench/internal/population"
 )
 
-// The lookups and writes per second under which latency is measured. The load is fixed, so that registry sizes and releases can
-// be compared.
+// Latency is measured under this load of lookups and writes. The load is fixed, so that registry sizes and releases can be
+// compared.
 const (
 	MixedLookupsPerSecond = 1000
 	MixedWritesPerSecond  = 200

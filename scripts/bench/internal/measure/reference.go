@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The type reference measures the machine's speed during a load, as the CPU time of an Ed25519 verification. The benchmarks of
-// different registry sizes run many minutes apart, and a virtual machine's speed changes in that time.
+// The type reference measures the machine's speed during a load, by timing Ed25519 verifications. This yardstick is needed
+// because different registry sizes are measured many minutes apart, and a virtual machine's speed changes in that time.
 type reference struct {
 	verifications int
 	processor     time.Duration

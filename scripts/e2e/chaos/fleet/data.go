@@ -48,8 +48,7 @@ func (n *Node) RollBackData() error {
 
 // copyData copies a data directory that no process uses. If it fails, it leaves no copy.
 func copyData(from, to string) error {
-	// A killed process leaves its socket behind. The socket cannot be copied, and every start makes a new
-	// one.
+	// A killed process leaves its admin socket behind. A socket cannot be copied, and the node creates a new one at each start.
 	if err := os.Remove(filepath.Join(from, adminSocket)); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

@@ -54,9 +54,9 @@ func newDisk(mount, image string, size int64) (*disk, error) {
 	return d, d.attach()
 }
 
-// The method attach mounts the file system, and retries until it is writable. A power cut shuts the previous mount down, and
-// every call on that mount then fails. Retries are needed because the kernel reuses the previous mount while any process still
-// refers to it. Even a path lookup counts as a reference.
+// The method attach mounts the file system, and retries until it is writable. After a power cut, every call on the previous mount
+// fails. The kernel reuses that dead mount for as long as any process still refers to it, even for a path lookup, so the first
+// attempts can fail.
 func (d *disk) attach() error {
 	for began := time.Now(); ; {
 		if _, err := run("mount", "-o", "loop", d.image, d.mount); err != nil {
@@ -223,8 +223,7 @@ func (n *Node) FreezeDisk() error { return n.disk.freeze() }
 
 func (n *Node) ThawDisk() error { return n.disk.thaw() }
 
-// CutPower kills the node, and its disk loses everything that was not synced. The caller has to start the
-// node again.
+// CutPower kills the node, and discards its disk's unsynced writes. The caller has to start the node again.
 func (n *Node) CutPower() error {
 	return n.whileStopped(n.disk.powerCut)
 }

@@ -35,7 +35,7 @@ type Config struct {
 	MemoryBytes int64    // memory limit per node; 0 means none, and a limit needs root
 }
 
-// Fleet is the nodes and the network between them. Its methods are safe for concurrent use.
+// Fleet is a registry's nodes and the network between them. Its methods are safe for concurrent use.
 type Fleet struct {
 	site   *sitetest.Site
 	config Config
@@ -177,7 +177,7 @@ func (f *Fleet) stop() {
 	f.guards.Wait()
 }
 
-// sleep waits for d. It returns false as soon as the fleet is being stopped.
+// sleep waits for d, and returns true. If the fleet is stopped first, sleep returns false immediately.
 func (f *Fleet) sleep(d time.Duration) bool {
 	select {
 	case <-f.quit:

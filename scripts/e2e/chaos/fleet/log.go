@@ -11,8 +11,7 @@ import (
 // logPipeSize is the size, in bytes, of the pipe that carries a node's server log. The pipe holds only a few lines.
 const logPipeSize = 4 << 10
 
-// LogFile returns the file with everything that the node's processes have written to standard output and
-// error.
+// LogFile returns the path of the file that collects the standard output and standard error of the node's processes.
 func (n *Node) LogFile() string { return n.fleet.site.LogFile(n.Name) }
 
 func (n *Node) openLog() (*os.File, error) {

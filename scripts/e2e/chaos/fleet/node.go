@@ -17,7 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/sitetest"
 )
 
-// Node is one node: its disk, and its process while one runs.
+// Node is one node of a Fleet. It has a disk, and at most one running process.
 type Node struct {
 	fleet   *Fleet
 	number  int
@@ -205,7 +205,7 @@ func (n *Node) signal(s syscall.Signal) bool {
 	return n.process != nil
 }
 
-// stopped reports whether there is a process, and a signal has stopped it.
+// stopped reports whether the node's process exists and is suspended by a signal such as SIGSTOP.
 func (n *Node) stopped() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -36,7 +36,8 @@ type file struct {
 	busy   int // calls in flight for this passport
 	closed bool
 	events []history.RequestEvent
-	// The fields head and seq identify the newest operation that any client has seen. The create operation has sequence number 0.
+	// The fields head and seq identify the newest operation that any client has seen. They are valid only if the field "exists"
+	// is true. The create operation has sequence number 0.
 	exists bool
 	head   registry.OpID
 	seq    uint64
@@ -46,7 +47,7 @@ type file struct {
 // desk is a small group of clients that compete for one passport at a time.
 type desk struct {
 	load   *Workload
-	first  int           // the number of the desk's first client; the probes get the numbers after the clients
+	first  int           // client number of the desk's first client; its background reads use later numbers
 	probes chan struct{} // semaphore: one element for each probe in flight
 
 	mu      sync.Mutex
@@ -85,8 +86,8 @@ func (f *file) enter(now time.Duration) bool {
 	return true
 }
 
-// The method leave ends a call, and records the event e unless e is nil. If this was the last call on a closed passport, the
-// method returns the finished history.
+// The method leave ends a call, and records the event e unless e is nil. If file.close has been called and no other call is in
+// flight, the method returns the finished history.
 func (f *file) leave(e *history.RequestEvent) *history.PassportHistory {
 	f.mu.Lock()
 	defer f.mu.Unlock()

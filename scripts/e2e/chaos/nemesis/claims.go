@@ -8,8 +8,8 @@ import (
 )
 
 // The type claims records which nodes are reserved for a fault. To preserve a quorum, at most one voter is claimed at a time,
-// unless one lane claims all nodes. The replica can be claimed in addition to a voter. Create a value of this type with
-// newClaims.
+// unless one lane claims all nodes. Several faults may claim that same voter, and the replica can be claimed as well. Create a
+// value of this type with newClaims.
 type claims struct {
 	mu     sync.Mutex
 	freed  chan struct{} // closed and replaced when a claim ends

@@ -51,8 +51,8 @@ const (
 	mostWrong  = 10 * 365 * 24 * time.Hour
 )
 
-// wrongBy returns a clock offset between leastWrong and mostWrong, negated if the "back" argument is true. The "part" argument,
-// between 0 and 1, selects the offset on a logarithmic scale, so that seconds are as likely as hours or years.
+// wrongBy returns a clock offset between leastWrong and mostWrong, negated if the parameter "back" is true. The parameter "part"
+// is a fraction that selects the offset on a logarithmic scale, so that seconds are as likely as hours or years.
 func wrongBy(part float64, back bool) time.Duration {
 	by := time.Duration(float64(leastWrong) * math.Pow(float64(mostWrong)/float64(leastWrong), part))
 	if back {
@@ -71,7 +71,7 @@ func (l *lane) expectUnready(ctx context.Context, n *fleet.Node, by time.Duratio
 	}
 }
 
-// reportWrongClock reports a violation: n is ready although its clock is wrong. Nothing is reported if n has lost its data
+// reportWrongClock reports the violation that n is ready although its clock is wrong. It reports nothing if n has lost its data
 // meanwhile, because n then has no stored time from which to detect the skew. Such a node is harmless: it never becomes the
 // leader, because its clock disagrees with the other nodes' clocks.
 func (l *lane) reportWrongClock(n *fleet.Node, by time.Duration) {

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/scripts/e2e/chaos/fleet"
 )
 
-// fullDisk fills a node's disk, either to below its min-free setting or completely.
+// fullDisk fills a node's disk, either completely or until the free space is below the node's min-free setting.
 func fullDisk(ctx context.Context, l *lane) (err error) {
 	left := int64(0)
 	if l.random.IntN(2) == 0 {
@@ -42,8 +42,8 @@ const (
 	stall      = 12 * time.Second
 )
 
-// slowDisk freezes a disk repeatedly, which blocks its writes. With probability 1/stallOneIn, the freeze exceeds
-// cluster.Config.LogStall (10 s by default), so a leader must stop itself.
+// slowDisk freezes a disk repeatedly, which blocks its writes. With probability 1/stallOneIn, it instead freezes the disk once,
+// for longer than cluster.Config.LogStall (10 s by default). A leader must then stop itself.
 func slowDisk(ctx context.Context, l *lane) (err error) {
 	stalls := l.random.IntN(stallOneIn) == 0
 	n := l.fleet.Nodes()[l.random.IntN(fleet.VoterCount+1)]

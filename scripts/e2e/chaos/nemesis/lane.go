@@ -165,8 +165,8 @@ func (l *lane) run(ctx context.Context) error {
 }
 
 // The method pause sleeps for a random time in the given range of milliseconds, or until ctx is done. If the bounds are equal, it
-// draws no random number. Polling loops rely on this: they pause a varying number of times, so drawing numbers there would make
-// the seeded plan irreproducible.
+// draws no random number. Polling loops must use equal bounds: their number of iterations varies, so drawing random numbers in
+// them would make the same seed produce different faults.
 func (l *lane) pause(ctx context.Context, least, most int) {
 	d := time.Duration(least) * time.Millisecond
 	if least < most {
