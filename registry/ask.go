@@ -9,10 +9,11 @@ import (
 // TypAsk is the JWS typ of an Ask, a holder's signed request for the passport's private strands.
 const TypAsk = "dcann-ask+jwt"
 
-// askSkew is how far an Ask's iat may differ from the node's clock. A copied Ask can be replayed for that long.
+// askSkew is how far an Ask's iat may differ from the node's clock. Anyone who obtains a signed Ask can replay it within that
+// period.
 const askSkew = 60 * time.Second
 
-// AskContent is the payload of an Ask.
+// AskContent is the payload of an Ask, a holder's signed request for the passport's private strands.
 type AskContent struct {
 	V   int     `json:"v"`
 	Iss ID      `json:"iss"` // the passport

@@ -10,7 +10,7 @@ func typicalCreate(tb testing.TB, rotation string) []byte {
 	d := disclosure(tb, st)
 	r := passport(tb, rotation, d)
 	r.Strands = append(r.Strands, decoys(7)...)
-	k := key(tb, rotation[:len(rotation)/2]) // the argument "rotation" names two keys; take the first
+	k := key(tb, rotation[:len(rotation)/2]) // rotation names two keys; take the first
 	content := Content{Act: Create, Country: "fr", Iat: start.Unix(), Record: r}
 	return must(content.Sign(k, d))(tb).Bytes()
 }

@@ -34,10 +34,10 @@ func parseCount(s string, most int) (int, bool) {
 	return n, err == nil && n >= 1 && n <= most && strconv.Itoa(n) == s
 }
 
-// String returns the text of d, such as P90D.
+// String returns d as an ISO 8601 duration, such as P90D.
 func (d Days) String() string { return "P" + strconv.Itoa(int(d)) + "D" }
 
-// Duration returns the length of d.
+// Duration converts d to a time.Duration.
 func (d Days) Duration() time.Duration { return time.Duration(d) * 24 * time.Hour }
 
 // MarshalText implements encoding.TextMarshaler. It refuses a value that ParseDays would refuse.
@@ -52,7 +52,8 @@ func (d *Days) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// Frequency allows N accesses, 1 to 1,000, in any period of length Per. It is encoded like 4/P30D. The zero value means unset.
+// Frequency is a rate limit of N accesses in any period of length Per, where N is 1 to 1,000. Four accesses in 30 days are
+// encoded as 4/P30D. The zero value means unset.
 type Frequency struct {
 	N   int
 	Per Days
@@ -99,7 +100,7 @@ type Bounds struct {
 // current version, and approvedRecord is the version that the last "active" status statement approved. Either may be nil.
 // Uses are compared with [Purpose.Equal]. The result shares memory with currentRecord.
 //
-// AccreditedUses ignores the organisation's status, although an accredited use is valid only while the status is OrgActive.
+// The caller must check the organisation's status, because an accredited use is valid only while that status is OrgActive.
 func AccreditedUses(currentRecord, approvedRecord *Record) []Purpose {
 	if currentRecord == nil || approvedRecord == nil {
 		return nil

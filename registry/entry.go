@@ -3,9 +3,9 @@ package registry
 // EntryType says what a log entry records. Log leaves encode it as a number, and the event stream (wire.Event) as a name.
 type EntryType uint8
 
-// The types of log entries. Types 16 to 19 record an organisation's new status. Status statements produce types 16 to 18. An
-// operation that creates an organisation or changes its status produces EntryPending or EntryActive. Types 48 to 50 are reserved,
-// and nothing produces them yet.
+// The types of log entries. Types 16 to 19 record an organisation's new status. A status statement can produce any of these
+// except EntryPending. An operation that creates an organisation or changes its status produces EntryPending or EntryActive.
+// Types 48 to 50 are reserved, and nothing produces them yet.
 const (
 	EntryCreate     EntryType = 1
 	EntryUpdate     EntryType = 2

@@ -73,7 +73,7 @@ func (e *Error) Unwrap() error { return e.Kind }
 func (e *Error) Is(target error) bool { return e.Cause != nil && errors.Is(e.Cause, target) }
 
 // CauseCode returns a stable code for why the request failed, such as "outcome-unknown" or "no-leader". New codes may be added.
-// An empty result means that the cause is unknown, and does not rule out any of the causes that have a code.
+// An empty result means only that the cause is unknown: it may still be one that has a code.
 func (e *Error) CauseCode() string { return string(cause.Of(e)) }
 
 // As supports errors.As for this module's internal cause codes in e.Cause. It matches no other target type.
@@ -87,7 +87,7 @@ func KindOf(err error) Kind {
 	return Internal
 }
 
-// Errorf returns an *Error of this kind. It does not wrap the errors among args.
+// Errorf returns an *Error of the given kind. It does not wrap the errors in args, but keeps their most specific cause code.
 func Errorf(kind Kind, format string, args ...any) error {
 	return &Error{Kind: kind, Detail: fmt.Sprintf(format, args...), Cause: cause.FromFormatArgs(args...)}
 }

@@ -73,7 +73,7 @@ func (k testKey) Sign(input []byte) ([]byte, error) {
 	return rawSignature(r, s), nil
 }
 
-// sign returns a P-256 signature without normalising s.
+// sign returns a P-256 signature as computed, so s may be the higher, non-canonical value.
 func (k testKey) sign(input []byte) (r, s *big.Int, err error) {
 	digest := sha256.Sum256(input)
 	der, err := k.p256.Sign(nil, digest[:], crypto.SHA256)

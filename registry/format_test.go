@@ -74,8 +74,8 @@ func TestFormatDocExamplesAreReproducible(t *testing.T) {
 		}
 	}
 
-	// The helper "signed" signs an example with the named key. The argument "payload" is the example's label. An empty kid
-	// defaults to the key's Multikey.
+	// This helper signs the example whose label is passed as payload, with the named key. An empty kid defaults to the key's
+	// Multikey.
 	signed := func(signer, kid, typ, payload string) jws.Message {
 		k := keys[signer]
 		if kid == "" {

@@ -183,8 +183,8 @@ func FuzzParseAcceptance(f *testing.F) {
 	})
 }
 
-// The fuzzer's payload is signed, so that it reaches the checks of a policy. An accepted policy can be signed and parsed
-// again.
+// The test signs each fuzzed payload, so that it passes the JWS checks and reaches the policy checks. An accepted policy can be
+// signed and parsed again.
 func FuzzParsePolicy(f *testing.F) {
 	p := policy(f, "fr")
 	k := key(f, "registry")

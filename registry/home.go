@@ -3,8 +3,7 @@ package registry
 import "fmt"
 
 // Home is a function that returns the country in which a record is currently registered. The rules in this package learn that
-// country only from a Home. A nil Home assumes that each record is still in the country where it was created. That country's code
-// is part of the record's identifier.
+// country only from a Home. A nil Home assumes that no record has moved, and takes the country from the record's identifier.
 type Home func(ID) Country
 
 // Of returns the country in which the record is currently registered. h may be nil.

@@ -21,8 +21,8 @@ func ParseCountry(countryCode string) (Country, error) {
 	return Country(countryCode), nil
 }
 
-// UserAssigned reports whether c is a user-assigned code. These codes are for test networks and never enter
-// the public root zone.
+// UserAssigned reports whether c is a code that ISO 3166 reserves for private use, such as xa. These codes are for test networks
+// and never enter the public root zone.
 func (c Country) UserAssigned() bool {
 	switch {
 	case c == "aa", c == "zz":
@@ -92,7 +92,8 @@ func (id ID) Country() Country {
 	return Country(id[len(idPrefix) : len(idPrefix)+2])
 }
 
-// Create returns the name of the operation that created the record, or "" if id has the wrong length.
+// Create returns the OpID of the record's create operation, which is the last part of id. It returns "" if id has the wrong
+// length.
 func (id ID) Create() OpID {
 	if len(id) != idLength {
 		return ""
@@ -103,8 +104,8 @@ func (id ID) Create() OpID {
 // SubjectKey is the hash that identifies a record, a strand or the policy in the log and the map.
 type SubjectKey [32]byte
 
-// Subject returns the SHA-256 hash of the identifier. The log refers to a passport only by this hash, so it does not reveal the
-// identifier.
+// Subject returns the SHA-256 hash of the identifier. The log refers to a passport only by this hash, which keeps the identifier
+// private.
 func (id ID) Subject() SubjectKey { return sha256.Sum256([]byte(id)) }
 
 // Digest is the SHA-256 hash of a disclosure, as 43 characters of base64url (RFC 9901). A decoy is a random Digest.

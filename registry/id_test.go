@@ -33,7 +33,6 @@ func TestUserAssignedCountryCodesAreRecognised(t *testing.T) {
 	}
 }
 
-// The methods of a malformed ID must not panic.
 func TestMalformedIDHasNoCountryAndDoesNotPanic(t *testing.T) {
 	t.Parallel()
 	for _, id := range []ID{"", "did:dcann:fr:b", "x"} {

@@ -35,8 +35,8 @@ type KeySpan struct {
 // InUse reports whether the key is listed and not retired.
 func (s KeySpan) InUse() bool { return s.Until == 0 && !s.Stolen }
 
-// A keyEnd says whether and when a key was retired or stolen, according to the latest operation. It belongs to the public key
-// itself, whichever key IDs that key is listed under.
+// A keyEnd says whether and when a key was retired or stolen, according to the latest operation. There is one keyEnd per public
+// key, even if the key is listed under several IDs.
 type keyEnd struct {
 	retired *int64
 	until   Millis
@@ -65,7 +65,7 @@ func KeyringOf(orgHistory []Accepted) (ring Keyring) {
 		}
 
 		for _, k := range listed {
-			if k.Retired == nil { // a key removed without retirement counts as stolen; the next loop resets the keys that o lists
+			if k.Retired == nil { // assume that the key was stolen; the next loop reverses this if o still lists the key
 				ends[k.Key] = keyEnd{stolen: true}
 				removed[name{k.ID, k.Key}] = true
 			}
@@ -91,8 +91,8 @@ func KeyringOf(orgHistory []Accepted) (ring Keyring) {
 	return ring
 }
 
-// The method after returns the state of a key once operation o is applied. The argument k is the key as o lists it. A
-// deactivation retires the keys in use.
+// The method after returns a key's state after operation o, given the key's entry k in o's record. A deactivation retires all
+// keys that are in use.
 func (e keyEnd) after(k Key, o Accepted) keyEnd {
 	switch {
 	case k.Retired == nil && o.Operation.Record == nil:
@@ -108,7 +108,7 @@ func (e keyEnd) after(k Key, o Accepted) keyEnd {
 }
 
 // Keyring returns an organisation's current and former keys, or nil for a passport. The result must not be modified. Like
-// InForce, Keyring is safe for concurrent use while nothing is being applied.
+// InForce, Keyring is safe for concurrent use as long as r is not being changed.
 func (r *Replay) Keyring() Keyring {
 	if r.keyring == nil {
 		return nil
@@ -121,8 +121,8 @@ func (r *Replay) Keyring() Keyring {
 	return ring
 }
 
-// At returns the keys that may have signed a message at signedAt. That time is the signer's own claim, such as the date in a
-// receipt.
+// At returns the keys whose signatures are valid for a message signed at signedAt. That time is the signer's own claim, such as
+// the date in a receipt.
 func (ring Keyring) At(signedAt time.Time) Keyring {
 	at := MillisOf(signedAt)
 	return slices.DeleteFunc(slices.Clone(ring), func(s KeySpan) bool {
@@ -155,8 +155,7 @@ func (l *Lineage) Logged(acceptance *Acceptance, logCountry Country, loggedAt Mi
 		Carried: slices.ContainsFunc(l.Moves, func(m Move) bool { return m.Arrived == loggedAt })}
 }
 
-// Counts reports whether the acceptance is valid. It must be signed by a key in the ring, and that key must have been valid when
-// the acceptance was logged.
+// Counts reports whether the acceptance is signed by a key in the ring that was valid when the acceptance was logged.
 func (ring Keyring) Counts(acceptance *Acceptance, whenLogged Logged) bool {
 	latest := whenLogged.Time
 	earliest := whenLogged.Time

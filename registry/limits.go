@@ -2,8 +2,8 @@ package registry
 
 import "time"
 
-// MaxStaleness is how stale a bounded read may be. A node rejects such reads if it has not heard from the leader for longer than
-// this. Both registry/wire and node/cluster use the constant.
+// MaxStaleness limits how far a read with bounded staleness may lag behind the leader. A node rejects such reads if it has not
+// heard from the leader for longer than this. Both registry/wire and node/cluster use the constant.
 const MaxStaleness = 5 * time.Second
 
 // Size limits of a record (FORMAT.md, "Records"). They are part of the format, and not configurable. Changing a limit changes the

@@ -35,8 +35,8 @@ type Lineage struct {
 	// deactivation, the operation before the head contains the record. An erased record has no current record.
 	RecordSeq uint64
 
-	// Stack holds the operations that have not been undone, oldest first, without the create operation. Applying an operation
-	// drops the elements that are older than the recovery window.
+	// Stack holds the recent operations that have not been undone, oldest first. It never holds the create operation. Applying an
+	// operation drops the elements that are older than the recovery window.
 	Stack []EffectiveOperation
 
 	// Recent holds the operations that count towards quotas, oldest first. Applying an operation drops the elements that are at
@@ -54,13 +54,13 @@ type EffectiveOperation struct {
 	Seq    uint64
 	Time   Millis // registry time
 	Signer jws.Multikey
-	// Base is the seq of the operation that contains the base record. The base record is the record as it was before this
-	// operation.
+	// Base identifies the base record, which is the record as it was before this operation. The value is the seq of the operation
+	// that contains that record.
 	Base   uint64
 	Strong bool // the base record's strongest rotation key signed the operation, so it cannot be undone
 
-	// First is the strongest rotation key of the base record, or empty if Strong is set. Once that key has signed a later
-	// operation on the stack, this operation can no longer be undone, because no key outranks First.
+	// First is the strongest rotation key of the base record, or empty if Strong is set. This operation becomes final once that
+	// key signs a later one, because a recovery would have to undo both, and no key outranks First.
 	First jws.Multikey
 }
 
@@ -101,8 +101,8 @@ func (v Verified) Next() Lineage { return v.next }
 func (v Verified) Undone() []EffectiveOperation { return v.undone }
 
 // Check validates nextOp, which must come from ParseOperation, against the lineage of its record. l is nil if there is no such
-// record. The checks run in the order listed in registry/FORMAT.md, beginning with the country check (HTTP status 421). The
-// caller must first call Home.Check, then detect duplicate operations (status 200), and only then call Check. Check does no I/O
+// record. The checks run in the order listed in registry/FORMAT.md. To keep that order, the caller must first check the record's
+// country with Home (HTTP status 421), then detect duplicate operations (status 200), and only then call Check. Check does no I/O
 // except through env.
 //
 // The error's kind is Misdirected, NotFound, Gone, Conflict (with the head), Invalid, Forbidden, BadSignature or Quota (with
@@ -324,8 +324,8 @@ func (l *Lineage) FinalAt(recoveryWindow time.Duration) (Millis, bool) {
 	return 0, false
 }
 
-// Undoable returns the operations that some key can still undo at time now, oldest first. Undoing an operation may restore the
-// record at its Base.
+// Undoable returns the operations that some key can still undo at the given time, oldest first. Undoing an operation may restore
+// the record version that its Base identifies.
 func (l *Lineage) Undoable(now Millis, recoveryWindow time.Duration) (operations []EffectiveOperation) {
 	for s := range l.outranked() {
 		if now <= s.Time.Add(recoveryWindow) {
@@ -400,9 +400,9 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 	return nil
 }
 
-// checkRetired checks the keys' retirement times. A retirement time must not be in the future, and must not change once the base
-// record has it. The argument "before" is the base record, and is nil for a create operation. For a recovery, the base is the
-// record that preceded the undone operations, so that a thief cannot retire the holder's keys permanently.
+// checkRetired checks the keys' retirement times against the previous version of the record, which is nil for a create operation.
+// A retirement time must not be in the future, and must not change once it is set. A recovery is compared with the version before
+// the undone operations, so that a thief cannot retire the holder's keys permanently.
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {
@@ -425,9 +425,9 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 	return nil
 }
 
-// checkIat compares iat with the leader's clock. If the clock argument is 0, checkIat uses the registry time (now) instead. The
-// leader's clock is preferred because a fast clock pushes registry time ahead, and registry time can stay ahead long after the
-// clock is corrected.
+// checkIat checks that a signing time (iat) is within the policy's MaxClockSkew of the leader's clock. If clock is 0, it uses
+// registry time instead. The clock is preferred because a fast clock pushes registry time ahead, and registry time can stay ahead
+// long after the clock is corrected.
 func checkIat(iat int64, clock, now Millis, p *Policy) error {
 	if clock == 0 {
 		clock = now

@@ -60,7 +60,7 @@ func TestStrongestKeyMakesEarlierOperationsFinal(t *testing.T) {
 	wantFinalAt(0)
 	s.wantRefused(Forbidden, "", "a", s.draftRecover(firstByB, passport(t, "a b")))
 
-	// Key "b" adds a new strongest key, "c". Now an update by key "a" can be undone too.
+	// Key "b" adds a new strongest key, "c", which can undo even an update by key "a".
 	weakTime = s.now
 	secondByB := s.mustApply("b", s.draft(Update, passport(t, "c a b")))
 	wantFinalAt(weakTime.Add(72 * time.Hour))

@@ -10,14 +10,15 @@ import (
 // repeatedly. Each key is a hash of all the inputs of a check, so a Memory never changes a result. It may evict entries at any
 // time, and must be safe for concurrent use.
 //
-// A registry must not use a Memory, because the time needed to reject an acceptance must not depend on what the registry has seen
-// before.
+// A registry must not use a Memory, because a cache hit would speed up a rejection, and so reveal that the registry has seen the
+// acceptance before.
 type Memory interface {
 	Has(check [sha256.Size]byte) bool
 	Add(check [sha256.Size]byte)
 }
 
-// checkOf returns the Memory key for verifying text with key. key is empty if text itself names the signer's key.
+// checkOf returns the cache key for the check of text's signature against a public key. Pass an empty public key if text itself
+// names the signer's key.
 func checkOf(key jws.Multikey, text []byte) (check [sha256.Size]byte) {
 	h := sha256.New()
 	h.Write([]byte(key + "\n")) // the newline is an unambiguous separator, because a valid key contains none
@@ -26,8 +27,8 @@ func checkOf(key jws.Multikey, text []byte) (check [sha256.Size]byte) {
 	return check
 }
 
-// ParseRemembering is like Parse, but skips the checks if checkCache records that the operation has passed them. checkCache may
-// be nil.
+// ParseRemembering is like Parse, but caches successful checks in checkCache, and skips them the next time. checkCache may be
+// nil.
 func (r *Replay) ParseRemembering(signedOp []byte, checkCache Memory) (*Operation, error) {
 	if checkCache == nil {
 		return r.Parse(signedOp)

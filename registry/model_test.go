@@ -119,7 +119,7 @@ func rank(op *modelOp, signer string) int {
 	return noRank
 }
 
-// top returns the newest operation on the stack, whereas last() returns the newest accepted operation.
+// top returns the newest operation on the stack.
 func (r *modelRecord) top() *modelOp  { return r.stack[len(r.stack)-1] }
 func (r *modelRecord) last() *modelOp { return r.accepted[len(r.accepted)-1] }
 

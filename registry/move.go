@@ -26,7 +26,7 @@ const (
 type Move struct {
 	Seq uint64 // seq of the transfer operation
 	To  Country
-	// Closed is when the source closed the passport, in the source's registry time. It is 0 until then.
+	// Closed is when the source registry marked the passport as moved, by that registry's time. It is 0 until then.
 	Closed Millis
 	// Arrived is when the passport arrived, in the destination's registry time. It is 0 until then, and is always 0 at the
 	// source.
@@ -41,8 +41,8 @@ func (l *Lineage) LastMove() Move {
 	return l.Moves[len(l.Moves)-1]
 }
 
-// Leaving reports whether the latest operation is a transfer, and the source registry has not closed the passport yet. l can be
-// nil.
+// Leaving reports whether the passport has a pending transfer: its latest operation is a transfer, and the source registry has
+// not closed it yet. l can be nil.
 func (l *Lineage) Leaving() bool { return l.LastMove().To != "" && l.LastMove().Closed == 0 }
 
 // closedMoves returns the moves that can no longer be undone. l can be nil.
@@ -60,7 +60,8 @@ func (l *Lineage) closedMoves() []Move {
 	return l.Moves[:n:n]
 }
 
-// After returns a Home that is like h, but also reflects the moves in one record's lineage. movedRecord can be nil.
+// After returns a Home that places the given record in the destination of its last final move. For other records, and for a
+// record without such a move, the result agrees with h. movedRecord can be nil.
 func (h Home) After(movedRecord *Lineage) Home {
 	moves := movedRecord.closedMoves()
 	if moves == nil {
@@ -91,7 +92,8 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	}
 }
 
-// Close returns the lineage after the source registry has closed a moving passport. The error's kind is Conflict.
+// Close returns the lineage with the status Moved. The source registry calls it once the passport's transfer is final. The
+// error's kind is Conflict.
 func (l *Lineage) Close(movedAwayAt Millis, recoveryWindow time.Duration) (Lineage, error) {
 	if !l.Leaving() {
 		return Lineage{}, Errorf(Conflict, "the passport is not moving to another country: without a transfer operation, "+
@@ -120,7 +122,7 @@ type ArrivalContent struct {
 	V    int     `json:"v"`
 	Sub  ID      `json:"sub"`
 	From Country `json:"from"` // the source country
-	Seal Digest  `json:"seal"` // the map root in the proof that the source has closed the passport
+	Seal Digest  `json:"seal"` // the map root in the bundle that proves the closing at the source
 	Iat  int64   `json:"iat"`
 }
 

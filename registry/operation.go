@@ -129,6 +129,8 @@ func build(msg jws.Message, disclosures []byte) (*Operation, error) {
 	return op, nil
 }
 
+// ReplayDisclosures sets op.Disclosures from their SD-JWT text, in which each disclosure ends in "~". The record must list their
+// digests. Like ReplayOperation, it does not validate the strands.
 func (op *Operation) ReplayDisclosures(encodedDisclosures []byte) error {
 	if len(encodedDisclosures) == 0 {
 		return nil
@@ -189,8 +191,7 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	return signer, nil
 }
 
-// checkKeyPoints checks that every key in the record is a valid public key. It skips the key "good", which the caller has already
-// checked.
+// checkKeyPoints checks that every key in the record is a valid public key, except for one that the caller has already checked.
 func (r *Record) checkKeyPoints(good jws.Multikey, keys parseKey) error {
 	for i, k := range r.Rotation {
 		if k == good {

@@ -88,8 +88,8 @@ func (a Accreditation) Check(statement *StatusStatement, env StatusEnv) (Accredi
 	return next, nil
 }
 
-// checkSubject checks the organisation and the head that the statement names. For an active status it sets
-// next.Seq.
+// checkSubject checks that the organisation exists, and that its history has the operation that the statement names. If the
+// statement activates the organisation, checkSubject sets next.Seq to that operation's seq.
 func (a Accreditation) checkSubject(s *StatusStatement, env StatusEnv, next *Accreditation) error {
 	l := env.Lineage
 	switch {

@@ -17,7 +17,7 @@ type Policy struct {
 	Version        uint64         `json:"version"` // version of the policy: 1, 2, 3, …
 	Country        Country        `json:"country"`
 	Accreditation  []jws.Multikey `json:"accreditation"`         // 1–5 keys that sign statuses and the next policy
-	Service        []jws.Multikey `json:"service,omitempty"`     // see Restricts
+	Service        []jws.Multikey `json:"service,omitempty"`     // accreditation keys with fewer rights; see Restricts
 	Checkpoint     []string       `json:"checkpoint,omitempty"`  // the log's keys, as signed-note verifier keys
 	RecoveryWindow int64          `json:"recoveryWindowSeconds"` // at least 72 h, except on test networks
 	MaxClockSkew   int64          `json:"maxClockSkewSeconds"`   // how far iat may be from the leader's clock
@@ -213,9 +213,8 @@ func (p *Policy) check() error {
 	return nil
 }
 
-// MaxUndoable is the largest allowed product of a policy's daily quota and its recovery window in days. It limits how many
-// operations of a record can be undoable at once. The limit is needed because the record's database row lists all those
-// operations.
+// MaxUndoable limits how many operations of a record can be undoable at once, because the record's database row lists them all. A
+// policy's daily quota times its recovery window in days must not exceed this number.
 const MaxUndoable = 3000
 
 // MaxPerDay is the highest daily quota that a policy may set. The limit is needed because a record's database row stores the time

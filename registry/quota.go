@@ -8,9 +8,9 @@ import (
 	"github.com/dcann/dcann/internal/cause"
 )
 
-// refundsPerDay is how many recoveries a day can refund quota. A refund means that the undone operations no longer count. Without
-// a limit, anyone with two rotation keys could grow a history indefinitely, by alternating updates and recoveries. The limit is
-// doubled for a recovery that leaves no operation undoable, because a thief cannot sign such a recovery.
+// refundsPerDay is how many recoveries a day can refund quota, so that the operations they undo no longer count towards it.
+// Without a limit, anyone with two rotation keys could grow a history indefinitely, by alternating updates and recoveries. The
+// limit is doubled for a recovery that leaves no operation undoable, because a thief cannot sign such a recovery.
 const refundsPerDay = 3
 
 // Counted is an element of Lineage.Recent: an operation that counts towards quotas, or a recovery that has refunded quota.
@@ -56,8 +56,8 @@ func (l *Lineage) count(op *Operation, undone []EffectiveOperation, env Env) err
 	return nil
 }
 
-// The method refund gives back the quota used by the operations at or after the time "since". All these operations have been
-// undone, by the current recovery or an earlier one. l is the lineage after the current recovery.
+// The method refund gives back the quota used by the operations from the given time on. All of them have been undone, by the
+// current recovery or an earlier one. l is the lineage after the current recovery.
 func (l *Lineage) refund(since Millis, env Env) {
 	left := refundsPerDay
 	if _, undoable := l.FinalAt(env.Policy.Window()); !undoable {
@@ -86,8 +86,8 @@ func (l *Lineage) refund(since Millis, env Env) {
 	l.Recent = append(kept, Counted{Time: env.Now, Act: Recover})
 }
 
-// The method wait returns how long it takes until fewer than "limit" operations lie within the last period. The result is 0 if
-// that is already the case. It considers only operations for which the "counts" callback returns true.
+// The method wait returns how long to wait until a quota of limit operations per period allows another one, or 0 if it already
+// does. A callback selects the operations that count towards the quota.
 func (l *Lineage) wait(now Millis, period time.Duration, limit int, counts func(Counted) bool) time.Duration {
 	seen := 0
 	for _, c := range slices.Backward(l.Recent) {

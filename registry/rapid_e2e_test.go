@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// TestRulesMatchModel also passes with more random histories than a plain "go test" uses.
+// Run TestRulesMatchModel with more random histories than a plain "go test" uses.
 func TestRulesMatchModelOnManyRandomHistories(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 200)
 	t.Run("RulesMatchModel", TestRulesMatchModel)

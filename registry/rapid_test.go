@@ -195,7 +195,7 @@ func (p *randomHistory) keyFor(k jws.Multikey) testKey {
 	panic("no such key: " + k)
 }
 
-// The method operation draws an operation, signs it and submits it. It rarely creates more than two records.
+// The method operation draws an operation, signs it and submits it. Once two records exist, it rarely creates another.
 func (p *randomHistory) operation(t *rapid.T, act Act) {
 	if len(p.ids) == 0 && !seldom(t, "too early") {
 		act = Create

@@ -27,7 +27,7 @@ type Replay struct {
 	disclosures   map[Digest]Disclosure
 	accreditation Accreditation
 	acceptances   map[Digest]*AcceptanceState
-	// keyring is used only for organisations. It is built on demand, and each operation resets it.
+	// An organisation's keyring, which is built on first use and discarded after each operation. Passports have none.
 	keyring   *atomic.Pointer[Keyring]
 	latestIat int64
 
@@ -146,8 +146,8 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
-	// A replay of a past history uses the oldest quota rule (CountUndone). When a passport moves, the destination registry stores
-	// the replayed lineage, and that registry may be at any cluster version.
+	// A replay of past operations uses the oldest quota rule, under which undone operations still count. The reason is that the
+	// destination of a move stores the replayed lineage, and that registry may be at any cluster version.
 	v, err = r.lineage.Check(op, Env{
 		Home: r.home,
 		Now:  now, Policy: r.policy, InForce: r.InForce(), RecordAt: r.RecordAt, CountUndone: r.past,

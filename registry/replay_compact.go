@@ -51,8 +51,8 @@ const (
 	bytesPerSigned    = 4   // memory per byte of signed text, including its decoded parts and the parsed record
 )
 
-// The method sharing returns a copy of r that reuses an earlier record's memory wherever the two records are equal. It also
-// returns the estimated size of the parts that are not shared.
+// The method sharing returns a copy of r that shares its unchanged parts with an earlier version of the record. It also returns
+// the estimated size of the parts that are not shared.
 func (r *Record) sharing(earlier *Record) (_ *Record, bytes int) {
 	c := *r
 	if slices.Equal(r.Rotation, earlier.Rotation) {

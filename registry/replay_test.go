@@ -29,7 +29,6 @@ func TestEmptyReplayHasNoState(t *testing.T) {
 	}
 }
 
-// A new policy applies to all operations that come after it.
 func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
@@ -43,8 +42,8 @@ func TestReplayAppliesNewPolicyToLaterOperations(t *testing.T) {
 	short.RecoveryWindow, short.PerHour = 1, 3
 	s.reg.SetPolicy(&short)
 
-	// Each accepted operation advances the clock by a second. After this third operation, the quota is used up, and the operation
-	// "weak" is too old to undo.
+	// Each accepted operation advances the clock by a second. After this third operation, the quota is used up, and the earlier
+	// update (weak) is too old to undo.
 	s.mustApply("b", s.draft(Update, passport(t, "a b")))
 	s.wantRefused(Quota, "3 operations an hour", "b", s.draft(Update, passport(t, "a b")))
 	s.wantRefused(Forbidden, "at most 1s old", "a", s.draftRecover(weak, passport(t, "a b")))

@@ -50,7 +50,7 @@ func (s *scene) wantEditsInvalid(r *Record, wantText string, pairs ...string) {
 	}
 }
 
-// An expected error text of "" matches any message. The scene's clock starts at the iat 1794900000.
+// An expected error text of "" matches any message. The scene's clock starts at Unix time 1794900000.
 var jsonScenarios = map[string]scenario{
 	"invalid_json_duplicate_member": {"JSON is strict: no duplicate members, at any depth", func(s *scene) {
 		s.wantEditsInvalid(passport(s, "a"), "duplicate member",

@@ -34,7 +34,7 @@ var quotaScenarios = map[string]scenario{
 		s.file.ClusterVersion = 7
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))
 		theft := s.mustApply("b", s.draft(Update, passport(s, "c d")))
-		for range 3 + 8 { // only the first 3 recoveries get a refund
+		for range 3 + 8 { // the first 3 rounds are refunded, and the other 8 use up the hourly quota
 			update := s.mustApply("d", s.draft(Update, passport(s, "c d")))
 			s.mustApply("c", s.draftRecover(update, passport(s, "c d")))
 		}
@@ -54,7 +54,7 @@ var quotaScenarios = map[string]scenario{
 		deactivation := s.mustApply("b", s.draft(Deactivate, nil))
 		s.mustApply("a", s.draftRecover(deactivation, passport(s, "a b")))
 
-		for range 5 + 9 { // only 5 more recoveries get a refund
+		for range 5 + 9 { // 5 more rounds are refunded, and the other 9 use up the hourly quota
 			update := s.mustApply("b", s.draft(Update, passport(s, "a b")))
 			s.mustApply("a", s.draftRecover(update, passport(s, "a b")))
 		}
@@ -118,7 +118,7 @@ func (s *scene) wantRetryAfter(want time.Duration) {
 	}
 }
 
-// In each of these scenarios, an operation has two or more faults, and the error must be the one that registry/DESIGN.md lists
+// In each of these scenarios, an operation has two or more faults, and the error must be the one that registry/FORMAT.md lists
 // first. The numbers are HTTP statuses. signBadly makes the signature invalid, and shiftIat(-9999) makes the operation too old.
 var orderScenarios = map[string]scenario{
 	"invalid_order_form_first": {"400 form comes before 421 home and all that follows", func(s *scene) {

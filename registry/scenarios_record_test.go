@@ -40,7 +40,7 @@ func (s *scene) wantHeld(want ...Disclosure) {
 }
 
 // wantRecordsInvalid applies each change to a valid record, and expects the registry to reject the changed record as Invalid.
-// Each key of the map "changes" has the form "error substring: case name".
+// Each map key has the form "error substring: case name".
 func (s *scene) wantRecordsInvalid(good func() *Record, changes map[string]func(*Record)) {
 	s.Helper()
 	for what, change := range sorted(changes) {
@@ -282,7 +282,7 @@ var goodEndpoints = []string{
 }
 
 // wantStrandsInvalid applies each change to a valid strand, and expects the registry to reject a new passport with the changed
-// strand as Invalid. Each key of the map "changes" has the form "error substring: case name".
+// strand as Invalid. Each map key has the form "error substring: case name".
 func (s *scene) wantStrandsInvalid(changes map[string]func(*Strand)) {
 	s.Helper()
 	for what, change := range sorted(changes) {

@@ -146,8 +146,8 @@ func (c Content) shiftIat(seconds int64) Content {
 	return c
 }
 
-// draftRecover(op, r) drafts an operation that undoes op and all later operations, and replaces the record with r. The signer's
-// rank comes from the record that was current before op, which is called op's base.
+// draftRecover(op, r) drafts an operation that undoes op and all later operations, and replaces the record with r. The signer is
+// ranked by op's base, the record as it was before op.
 var recoverScenarios = map[string]scenario{
 	"valid_recover_at_72h": {"for exactly 72 h a stronger key can undo", func(s *scene) {
 		s.mustApply("a", s.draft(Create, passport(s, "a b")))

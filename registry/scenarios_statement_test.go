@@ -161,7 +161,7 @@ var organisationScenarios = map[string]scenario{
 		payload = strings.Replace(payload, `"v":0`, `"v":1`, 1)
 		header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, key(s, "registry").multikey(), TypStatus)
 
-		// wantInvalid replaces the text "part" with "by" in the payload, and expects an error that contains wantText.
+		// wantInvalid replaces one substring of the payload, and expects an error that contains wantText.
 		wantInvalid := func(wantText, part, by string) {
 			text := string(s.signText("registry", header, strings.Replace(payload, part, by, 1)))
 			s.submitStatusText(Invalid, wantText, strings.TrimSuffix(text, "~"), false)
@@ -310,8 +310,8 @@ var acceptanceScenarios = map[string]scenario{
 	"invalid_acceptance_iat": {"an acceptance is not older than the one in force, and 10 minutes from the clock at most", func(s *scene) {
 		x, _, _, vault := s.createPassportWithStrands()
 
-		// The function "at" submits an acceptance or a withdrawal with the given iat, in seconds. It expects an error of the
-		// given kind, or success if kind is empty.
+		// This helper submits an acceptance or a withdrawal with the given iat, in seconds. It expects an error of the given
+		// kind, or success if kind is empty.
 		at := func(kind Kind, iat int64, accepted bool) {
 			c := s.draftAcceptance(vault, x)
 			c.Iat = iat
@@ -345,7 +345,7 @@ var acceptanceScenarios = map[string]scenario{
 		payload := fmt.Sprintf(`{"v":1,"iss":"%s","sub":"%s","strand":"%s","accepted":true,"iat":%d}`,
 			vault, s.id, x.Digest, s.now.Unix())
 
-		// wantInvalid replaces the text "part" with "by" in the payload, and signs the result with this kid in the header.
+		// wantInvalid replaces one substring of the payload, and signs the result with the given kid in the header.
 		wantInvalid := func(wantText, kid, part, by string) {
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, kid, TypAcceptance)
 			text := string(s.signText("sign-1", header, strings.Replace(payload, part, by, 1)))

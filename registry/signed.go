@@ -19,7 +19,7 @@ type Signed interface {
 type Statement struct {
 	Name    OpID
 	message jws.Message
-	memory  Memory // may be nil
+	memory  Memory // cache of successful signature checks; may be nil
 }
 
 // Message implements Signed.
@@ -72,8 +72,8 @@ func (s *Statement) listedKey(iss ID) (id string, err error) {
 	return id, nil
 }
 
-// The method verify checks the signature against the issuer's key with the given ID. The argument "record" is the record of the
-// issuer iss, and may be nil. The error's kind is Forbidden if there is no such key, and BadSignature if the signature is wrong.
+// The method verify checks the signature against the key with the given ID in the issuer's record, which may be nil. The error's
+// kind is Forbidden if there is no such key, and BadSignature if the signature is wrong.
 func (s *Statement) verify(iss ID, record *Record, id string) error {
 	var key Key
 	if record != nil {

@@ -14,7 +14,7 @@ var (
 	signerKeySeed = maphash.MakeSeed()
 )
 
-// parseSignerKey is parseMultikey with a cache.
+// parseSignerKey is like parseMultikey, but caches its results in signerKeys.
 func parseSignerKey(text jws.Multikey) (jws.PublicKey, error) {
 	slot := &signerKeys[maphash.String(signerKeySeed, string(text))%uint64(len(signerKeys))]
 	if key := slot.Load(); key != nil && key.Multikey() == text {

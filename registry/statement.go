@@ -20,7 +20,7 @@ const MaxReason = 500
 type StatusContent struct {
 	V      int       `json:"v"`
 	Sub    ID        `json:"sub"`
-	Head   OpID      `json:"head"` // the organisation's version (an operation) that the operator reviewed
+	Head   OpID      `json:"head"` // the operation that holds the record version that the operator reviewed
 	Status OrgStatus `json:"status"`
 	Epoch  uint64    `json:"epoch"` // starts at 1, and rises when the legal identity changes
 	Reason string    `json:"reason,omitempty"`
@@ -175,7 +175,7 @@ type AcceptanceEnv struct {
 // Check validates the acceptance a, and returns the strand's new state. registry/FORMAT.md gives the order of the checks. s is
 // the strand's current state, or nil if the strand has no statement yet.
 //
-// A passport's digests are public, but it is secret which of them belong to private strands, and who provides those strands.
+// A passport's digests are public. Which of them belong to private strands, and who provides those strands, must stay secret.
 // Check therefore reveals a private strand only to its provider. Anyone else gets the same error as for a strand that does not
 // exist. The timing is also the same, because the caller verifies the signature before it looks up the strand.
 //
@@ -260,8 +260,8 @@ func (a *Acceptance) Verify(providerRecord *Record) error {
 }
 
 // Stands reports whether an acceptance is still valid under the provider's current record. loggedAt is the time at which the
-// acceptance was logged. The record must still list the acceptance's key. If that key is retired, the acceptance must predate the
-// retirement. Errors come from Verify.
+// acceptance was logged. The record must still list the signing key. If that key is retired, the acceptance must have been logged
+// before the retirement. Errors come from Verify.
 //
 // This is the rule below cluster version 7. Later versions use [Keyring.Counts], which also covers keys that are no longer
 // listed.

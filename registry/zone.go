@@ -45,8 +45,8 @@ func (z ZoneVersion) Contradicts(other ZoneVersion) bool {
 	return z.Root.Version == other.Root.Version && z.Root != other.Root || z.Targets.Version == other.Targets.Version && z.Targets != other.Targets
 }
 
-// After reports whether z is newer than other. At least one file must have a higher version in z, and no file may have a lower
-// one. Also, z must not contradict other.
+// After reports whether z is newer than other: one file has a higher version in z, and neither has a lower one. It returns false
+// if the two contradict each other (see Contradicts).
 func (z ZoneVersion) After(other ZoneVersion) bool {
 	return z != other && !z.Contradicts(other) && z.Root.Version >= other.Root.Version && z.Targets.Version >= other.Targets.Version
 }

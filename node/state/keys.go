@@ -8,13 +8,13 @@ import (
 
 // This file builds the database keys. All rows of one kind and one record share a prefix, so they can be read as a range.
 
-// The key spaces. A key's space is its first byte. Each comment gives the rest of the key, with sizes in bytes, and then the
-// value. "ref" identifies a record (see the type ref). DESIGN.md has the full table.
+// The key spaces. A key's space is its first byte. Each comment gives the rest of the key, and after the colon the value. A
+// number is a size in bytes, and ‖ means concatenation. "ref" identifies a record (see the type ref). DESIGN.md has the full
+// table.
 const (
-	// A strand is a part of a passport's data. In the keys below, "strand" is the digest of the strand's disclosure (its clear
-	// text).
+	// In the keys below, "strand" is the digest of the strand's disclosure.
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's acceptance or withdrawal of the strand
-	spaceStrand     = 'b' // ref ‖ strand: the acceptance state of a strand whose disclosure was dropped
+	spaceStrand     = 'b' // ref ‖ strand: the latest acceptance of a strand whose disclosure has been deleted
 
 	spaceSalt       = 'c' // ref ‖ seq 8: the salt of operation seq, if another country accepted that operation
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone
@@ -24,13 +24,13 @@ const (
 	// spaceLocal holds rows that are local to this node. They are left out when nodes compare their states. Package trees also
 	// uses this space.
 	spaceLocal     = 'l'
-	spaceMeta      = 'm' // a name: counters, policies, checkpoints and other registry-wide rows
+	spaceMeta      = 'm' // a row name: counters, policies, checkpoints and other registry-wide rows
 	spaceOperation = 'o' // ref ‖ seq 8: an operation (signed change), except the one that holds the current record
 	spaceRecord    = 'r' // ref: a record
 	spaceStatus    = 's' // ref ‖ count 8: a statement about the status of an organisation
 	spaceDue       = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this time
 	spaceVersion   = 'v' // ref ‖ hash 32: seq of the spaceOperation row whose operation has this hash
-	spaceAway      = 'w' // ref: the purge time of a passport that resides in another registry
+	spaceAway      = 'w' // ref: when to delete the rows of a passport that lives in another country
 	spaceIndex     = 'x' // indexes of organisations: see organisation_index.go
 	spaceScrub     = 'y' // index 8 ‖ key: a key whose old values await the erasure scrub on this node
 )
@@ -108,11 +108,10 @@ const (
 	purgeErased    = 2 // remove the rows of an erased record (the task has time 0, so it is due at once)
 	refoldNames    = 3 // rewrite the index of organisation names, starting at ref (time 0, so due at once)
 	closeMoved     = 4 // freeze a passport whose transfer to another country can no longer be undone
-	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
+	purgeAway      = 5 // delete the rows of a passport that has moved away or has not finished arriving; see awayRow
 )
 
-// dueKey returns the key of a task that is due at t. The "what" argument is the kind of task. The "strand" argument is set only
-// for dropDisclosure.
+// dueKey returns the key of a task of the given kind that is due at time t. Only a dropDisclosure task has a strand digest.
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
 	k := binary.BigEndian.AppendUint64([]byte{spaceDue}, uint64(t))
 	k = append(append(k, what), r[:]...)

@@ -9,9 +9,9 @@ import (
 
 // This file reads a record, its operations and its disclosures. Validation, ApplyBatch and lookups share these functions.
 //
-// A record's history is a list of signed operations, numbered by seq. A disclosure is the clear text of a strand (a
-// part of a passport's data); the operations have only its digest. The record's own row holds the current version
-// with its disclosures. Older operations, and disclosures that only older versions need, have rows of their own.
+// A record's history is a list of signed operations, numbered by seq. A disclosure is a strand with its salt. The operations list
+// only its digest. The record's own row holds the current version with its disclosures. Older operations, and disclosures that
+// only older versions need, have rows of their own.
 
 // loadRecord returns a record, or nil without an error if there is none.
 func loadRecord(r reader, id registry.ID) (*record, error) {
@@ -22,7 +22,7 @@ func loadRecord(r reader, id registry.ID) (*record, error) {
 	return loadRecordAt(r, ref)
 }
 
-// loadRecordAt is loadRecord for a caller that has the identifier's ref.
+// loadRecordAt is like loadRecord, but takes the identifier in binary form.
 func loadRecordAt(r reader, ref ref) (rec *record, err error) {
 	_, err = r.view(ref.key(), func(v []byte) (err error) {
 		rec, err = decodeRecord(ref, v)
@@ -95,7 +95,7 @@ func storedDisclosure(r reader, rec *record, d registry.Digest, now registry.Mil
 	return &kept.Strand, nil
 }
 
-// loadKept reads a disclosure that only older versions refer to. It returns nil without an error if there is none.
+// loadKept reads the disclosure of a strand that has been removed from the record. It returns nil, nil if none is stored.
 func loadKept(r reader, ref ref, d registry.Digest) (*keptRow, error) {
 	row := new(keptRow)
 	found, err := r.view(ref.disclosure(d.Bytes()), func(v []byte) error { return decodeRow(v, row) })
@@ -120,9 +120,8 @@ func (rec *record) strand(d registry.Digest) *strandRow {
 
 func (s *strandRow) digest() registry.Digest { return digestOf(s.appendText(nil)) }
 
-// findOperation returns the seq of the record's operation whose name (hash) is op. rec itself holds the names of three
-// operations: the first, the newest, and the one that contains the record's current version. All other names are looked up in an
-// index.
+// findOperation returns the seq of the record's operation whose ID is op. rec itself holds the IDs of three operations: the
+// first, the newest, and the one that contains the record's current version. All other IDs are looked up in spaceVersion.
 func findOperation(r reader, rec *record, op registry.OpID) (seq uint64, found bool, err error) {
 	switch op {
 	case rec.id.Create():

@@ -89,9 +89,9 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	return Result{Seq: timeline, Position: position}, nil
 }
 
-// The method unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. There is
-// a backlog if the cluster version was raised before BackfillMerkleTrees had finished. The method then first adds that backlog to
-// the trees in chunks, which can take minutes.
+// The method unsealed returns the leaves of the log entries that are not in the Merkle trees yet. Usually there are few. If the
+// cluster version was raised before BackfillMerkleTrees had finished, there can be more than one chunk of them. The method then
+// adds whole chunks to the trees, which can take minutes, and returns only the remaining leaves.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
@@ -106,7 +106,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 		a.pending.trees = next
 	}
 
-	// Read the committed entries from Pebble, and the newer ones from the writer.
+	// Read the committed entries from Pebble. Entries that are not committed yet come from the writer, a.w.
 	leaves, err := readLeaves(a.db, uint64(a.pending.trees.Log.Size()), committed)
 	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
 		_, err = a.w.view(logEntryKey(position), func(v []byte) error {
@@ -160,8 +160,8 @@ func (s *Store) DryRunSeal() error {
 	return err
 }
 
-// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, the trees' rows do not match cur, so
-// a merkle.Damaged error from reading them with cur does not indicate real damage.
+// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, the stored rows are newer than
+// cur.trees, and reading them through cur can return a false merkle.Damaged error.
 func (s *Store) treesChanged(cur *visibleState) bool {
 	// Wait for ApplyBatch to finish. It may have written tree rows without having made the new trees visible yet.
 	s.applying.Lock()
@@ -181,8 +181,8 @@ func (s *Store) extendTrees(t *trees.Trees, end uint64, batch *pebble.Batch) (*t
 	return &next, err
 }
 
-// commitTrees commits the batch, and replaces the visible trees ("from") by the extended ones ("to"). It does nothing if the
-// cluster version has risen meanwhile and a seal has changed the trees.
+// commitTrees commits the batch, and makes the extended trees visible to readers. It does nothing if the trees that were extended
+// are no longer the visible ones. That happens if the cluster version has risen meanwhile and a seal has been applied.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()

@@ -24,7 +24,6 @@ import (
 // These tests cover the Merkle log and map that a store builds from its log entries. A seal is a log entry that holds the map's
 // root.
 
-// The method seal appends a seal to the log.
 func (fx *fixture) seal() Result {
 	fx.t.Helper()
 	return fx.mustSucceed(fx.submit(SealProposal(), nil, nil))
@@ -353,8 +352,8 @@ func TestVerifyContentDetectsCorruptLogOrMap(t *testing.T) {
 		{'H', []int{0, 7, 8, 39}, "the log"},
 		{'H', []int{40, 71}, "Merkle map"},
 		{'L', []int{0, 31}, "the log"},
-		// Bytes 0 to 7 of a map row are skipped. They hold the log size from which the row is valid, and lowering that size is
-		// harmless.
+		// Skip bytes 0 to 7 of a map row. They hold the log size at which the row became valid, and a flip that lowers that size
+		// is harmless.
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	}
@@ -511,8 +510,8 @@ func TestLogBeginsWithCurrentPolicyAfterUpgrade(t *testing.T) {
 	}
 }
 
-// BackfillMerkleTrees may start from a view of the state that a concurrent seal has since replaced. The backfill must not report
-// the changed rows as corruption.
+// A seal may change the Merkle trees after BackfillMerkleTrees has loaded them. The backfill must not report the changed rows as
+// corruption.
 func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
@@ -528,15 +527,15 @@ func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// Two restores of one backup must get different timeline numbers, even if registry time is ahead of the clock and therefore not
-// advancing.
+// Two restores of one backup must get different timeline numbers, even if both happen at the same registry time. That is possible
+// while the clock is behind registry time, which then does not follow the clock.
 func TestTimelineNumbersAreUniqueEvenIfClockIsBehind(t *testing.T) {
 	t.Parallel()
 	var epochs [2]uint64
 	for i := range epochs {
 		fx := newFixture(t)
 		fx.now = fx.now - window + registry.Millis(i)
-		fx.index += uint64(i) // each restore gets a different seed, because the seed depends on the index
+		fx.index += uint64(i) // the Raft index determines the entry's random seed, which must differ between the restores
 		epochs[i] = fx.mustSucceed(fx.submit(TimelineProposal(0, 1), nil, nil)).Seq
 	}
 

@@ -10,9 +10,9 @@ import (
 
 // This file defines the entries of the registry's log, and their encoding.
 //
-// Each entry concerns one subject: a record, a strand (a part of a passport's data), the policy or the root zone. An entry holds
-// a commitment, which is the salted hash of a signed object. Each entry is also a leaf of the log's Merkle tree. The Merkle map
-// summarises the entries of every subject. A seal is a periodic entry that holds the map's root.
+// Each entry concerns one subject: a record, a strand, the policy or the root zone. An entry holds a commitment, which is the
+// salted hash of a signed object. Each entry is also a leaf of the log's Merkle tree. The Merkle map summarises the entries of
+// every subject. A seal is a periodic entry that holds the map's root.
 
 // actEntries maps an operation's act to its log entry type.
 var actEntries = map[registry.Act]registry.EntryType{
@@ -59,8 +59,9 @@ func (e *LogEntry) Leaf() (merkle.Leaf, error) {
 	return merkle.NewLeaf(merkle.LeafType(e.Type), merkle.Key(e.Subject), e.Seq, int64(e.Time), e.Commitment)
 }
 
-// objectRef says where the signed object of a public entry is stored. For an organisation, seq is the number of an operation, or
-// of a status statement if the "statement" field is set. For a policy, ref has only the country, and seq is the version.
+// objectRef says where to find the signed object of a log entry, if that object is public. For an organisation, seq is the number
+// of an operation, or of a status statement if the statement field is true. For a policy, seq is the version, and ref holds only
+// the country code.
 type objectRef struct {
 	ref       ref
 	statement bool

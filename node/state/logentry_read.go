@@ -15,9 +15,9 @@ import (
 
 // This file reads the registry's log, and notifies readers of new entries.
 //
-// Each entry concerns one subject. Passports and their strands (parts of the holder's data) are private subjects. Organisations,
-// the policy and the root zone (the list of all registries) are public ones. The log also has seals. A seal is a periodic entry
-// that holds the root of the Merkle map, and changes no record.
+// Each entry concerns one subject. Passports and their strands are private subjects. Organisations, the policy and the root zone
+// are public subjects. The log also has seals. A seal is a periodic entry that holds the root of the Merkle map, and changes no
+// record.
 
 // LogEntries returns up to limit entries of the registry's log, beginning at the given position. It returns fewer only at the end
 // of the log.
@@ -25,8 +25,8 @@ import (
 // Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies contain the
 // signed object, so each of them costs one or two more reads.
 //
-// The entries and their TimelineNumber are read from the same commit. Otherwise an entry could get the number of another
-// timeline, which has a different entry at the same position.
+// The entries and their TimelineNumber come from the same version of the state. Otherwise an entry could be labelled with another
+// timeline, which has a different entry at that position.
 func (s *Store) LogEntries(firstPosition uint64, limit int) ([]LogEntry, error) {
 	cur := s.visible.Load() // load cur before taking the snapshot, so that the snapshot is at least as new
 	if firstPosition >= cur.counters.NextPosition {
@@ -84,7 +84,7 @@ func checkLogEnd(r pebble.Reader, next uint64) error {
 	return nil
 }
 
-// setSubject derives the entry's Subject, and an organisation's ID, from j.object. Rows with an object store neither.
+// setSubject computes the entry's Subject, and an organisation's ID, from j.object. A row with an objectRef omits both fields.
 func (j *logEntryRow) setSubject() {
 	switch {
 	case j.object == nil:

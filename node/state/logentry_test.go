@@ -9,10 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// These tests cover reading the registry's log and the history of a record.
-
-// Each log entry's commitment matches its salt and text. Timestamps increase, except between the entries of one command. An
-// entry's Merkle leaf has the same values as the entry.
+// Each log entry's commitment matches its salt and signed object. Timestamps increase, except between the entries of one command.
+// An entry's Merkle leaf has the same values as the entry.
 func TestLogEntriesHaveValidCommitmentsAndLeaves(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -61,7 +59,7 @@ func TestLogEntriesHaveValidCommitmentsAndLeaves(t *testing.T) {
 		t.Errorf("two entries of one command have the times %d and %d, want the same", entries[1].Time, entries[2].Time)
 	}
 
-	// A passport's entry reveals neither its identifier nor its text.
+	// A passport's log entry reveals neither the passport's identifier nor the signed operation.
 	create := entries[4]
 	switch {
 	case create.ID != "":

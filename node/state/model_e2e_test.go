@@ -10,7 +10,7 @@ import (
 
 // This file has the exhaustive versions of tests that check only a sample under a plain "go test".
 
-// The two property tests also pass with 60 random histories each.
+// Run the two property tests with 60 random histories each.
 func TestStateIsCorrectAfterManyRandomHistories(t *testing.T) {
 	testkit.SetRapidCaseCount(t, 60)
 	t.Run("StateMatchesModelOnRandomHistories", TestStateMatchesModelOnRandomHistories)
@@ -23,7 +23,7 @@ func TestSampleHistoriesPassAtEveryClusterVersion(t *testing.T) {
 	playHistories(t, 1) // every history
 }
 
-// A passport survives four moves among three countries, on each of the 16 possible routes.
+// There are 16 routes: each of the four moves can go to either of the two other countries.
 func TestPassportSurvivesFourMovesOnEveryRoute(t *testing.T) {
 	t.Parallel()
 	moveFourTimes(t, 1) // every route

@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// The type model is a simple reference implementation of the state. It uses Go maps and the rules of package registry. To decide
-// which disclosures are retained, it follows the definition literally.
+// The type model is a simple reference implementation of the state. It uses Go maps and the rules of package registry. It
+// implements the retention rule for disclosures without optimisations (see retainDisclosures).
 type model struct {
 	policy      *registry.Policy
 	records     map[registry.ID]*modelRecord
@@ -51,8 +51,8 @@ func (m *model) appendEntry(typ registry.EntryType, now registry.Millis) registr
 	return m.last
 }
 
-// The method operation applies op to the model, and returns the result that the real store must return. A nil error means that op
-// is accepted.
+// The method operation applies op to the model, and returns the result that the real store must return. The first result is true
+// if op is a duplicate. A nil error means that op is accepted.
 func (m *model) operation(op *registry.Operation, now registry.Millis) (known bool, err error) {
 	r := m.records[op.ID]
 	if r != nil {

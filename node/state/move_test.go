@@ -36,8 +36,8 @@ func (fx *fixture) signTransfer(p *person, to registry.Country) *registry.Operat
 	return op
 }
 
-// arrivalOf returns the arrival request for moving p out of fx's country. The bundleOf argument is the ID of the record whose
-// bundle is attached. In a valid request, bundleOf is p.id.
+// arrivalOf returns p's signed arrival statement for a move out of fx's country, with a record's bundle attached. In a valid
+// request, that record is p's own passport, so bundleOf is p.id.
 func (fx *fixture) arrivalOf(p *person, bundleOf registry.ID, known ...registry.Disclosure) []byte {
 	b, pages := fx.publishBundle(bundleOf, proof.Query{Disclosures: known})
 	return proof.Attach(fx.signArrival(p, b), pages)
@@ -86,8 +86,8 @@ func (n *network) reportArrival(p *person, from, to *fixture) (Result, error) {
 	return from.submitAllPages(DepartureCommand, proof.Attach(from.signArrival(p, b), b.JSON()))
 }
 
-// wantHome checks that the registry in the argument "home" serves the passport, and that all other registries return Misdirected.
-// While the passport is between countries, pass nil for that argument.
+// wantHome checks that only the given registry serves the passport, and that all others return Misdirected. Pass a nil registry
+// while the passport is between countries.
 func (n *network) wantHome(p *person, home *fixture) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -333,7 +333,7 @@ func TestMoveRefusesInvalidArrivals(t *testing.T) {
 
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.move(alice, to, n.xc)
-	// If xb accepted this arrival, two countries would serve the passport.
+	// Alice has moved on to xc. If xb accepted her arrival from xa again, two countries would serve the passport.
 	n.wantRefused(registry.Conflict, "arrived at this registry already", errorOf(arrive(from.arrivalOf(alice, alice.id))))
 	n.wantHome(alice, n.xc)
 
@@ -464,7 +464,7 @@ func moveFourTimes(t *testing.T, oneIn int) {
 
 			// The last country has the whole history and can erase the passport. It refuses a fifth move.
 			home := n.all()[at]
-			n.advance(2 * keptAfterArrival) // a purge scheduled during an earlier stay must not affect the passport
+			n.advance(2 * keptAfterArrival) // deletions scheduled when the passport last left this country must not affect it
 
 			for _, o := range n.prove(home, alice.id).Record(alice.id).History().Operations() {
 				if v, err := home.store.RecordAtVersion(alice.id, o.Operation.Name); err != nil || v.Undone != o.Undone {

@@ -31,8 +31,8 @@ func checkName(r reader, clusterVersion uint32, valid validatedOp) error {
 		return nil
 	}
 
-	// The name is exempt if the version that this operation builds on (its base) has the same name. The last element of the
-	// lineage's Stack describes this operation.
+	// The name is exempt if the record already had it in the version that this operation builds on. That version is the Base of
+	// the last element of Stack, which describes this operation.
 	if valid.before != nil {
 		stack := valid.Next().Stack
 		base, err := recordAt(r, valid.before, stack[len(stack)-1].Base)
@@ -79,9 +79,9 @@ func indexForms(clusterVersion uint32, name string) []string {
 	return slices.Compact([]string{names.FoldForSearch(name), foldName(name)}) // a name keeps its old form until the refold task migrates it
 }
 
-// refold is the scheduled task that migrates the name index to names.FoldForSearch. due is the task's key. One Raft entry may do
-// only limited work, so refold rewrites at most "budget" names, beginning with organisation r. It schedules itself again if more
-// remain, and returns how much of the budget it used.
+// refold is the scheduled task that migrates the name index to names.FoldForSearch. The task's key is passed as due. Because one
+// Raft entry may do only limited work, refold rewrites a limited number of names (budget), beginning with organisation r. It
+// schedules itself again if more remain, and returns how much of the budget it used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)

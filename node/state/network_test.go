@@ -119,8 +119,7 @@ func (fx *fixture) publishBundle(id registry.ID, q proof.Query) (b *proof.Bundle
 	return b, text
 }
 
-// prove publishes the log, and verifies a record's bundle. The argument "known" lists the disclosures of the private strands to
-// include.
+// prove publishes the log, and verifies a record's bundle. The bundle includes the private strands whose disclosures are given.
 func (n *network) prove(fx *fixture, id registry.ID, known ...registry.Disclosure) *proof.Answer {
 	n.t.Helper()
 	b, _ := fx.publishBundle(id, proof.Query{Disclosures: known})
@@ -148,8 +147,8 @@ func (fx *fixture) submitAllPages(t CommandType, raw []byte) (Result, error) {
 	}
 }
 
-// acceptFrom submits a provider's acceptance. The argument "home" is the provider's registry. A foreign provider attaches its
-// bundle.
+// acceptFrom submits an acceptance by provider o, which is registered in the given home country. If that country is not fx's, the
+// provider's bundle is attached.
 func (fx *fixture) acceptFrom(home *fixture, o *org, sub registry.ID, d registry.Digest, accepted bool) (Result, error) {
 	if home == fx {
 		return fx.submitAcceptance(o, sub, d, accepted)
@@ -158,7 +157,7 @@ func (fx *fixture) acceptFrom(home *fixture, o *org, sub registry.ID, d registry
 	return fx.submitAllPages(ForeignAcceptanceCommand, proof.Attach(string(fx.signAcceptance(o, sub, d, accepted).Bytes()), pages))
 }
 
-// wantRefused fails the test unless err has this kind and contains text.
+// wantRefused fails the test unless err has the given kind, and its message contains the given text.
 func (n *network) wantRefused(kind registry.Kind, text string, err error) {
 	n.t.Helper()
 	if !errors.Is(err, kind) || !strings.Contains(err.Error(), text) {

@@ -69,8 +69,8 @@ func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow)
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// replace makes the given record the current one, and moves the previous record's operation to a row of its own. next.Op must be
-// set.
+// replace makes the record in the validated operation the current version. The operation that held the previous version moves to
+// a row of its own. next.Op must be set.
 func (a *applier) replace(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	next.Rotation = op.Record.Rotation
@@ -95,15 +95,14 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// storeOperation writes an operation to a row of its own. It also adds an index row that maps the operation's name (hash) to the
-// operation's seq. It can use addRow, which requires that the keys do not exist yet, because each operation has a unique seq and
-// is stored here only once.
+// storeOperation writes an operation to a row of its own, and adds an index row that maps the operation's ID to its seq. Each
+// operation is stored here only once, so both keys are new, as addRow requires.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
 	}
 	if seq == 0 {
-		return nil // a create operation needs no index row, because its name is part of the record's identifier
+		return nil // a create operation needs no index row, because its ID is part of the record's identifier
 	}
 	name := registry.OpID(row.Message.message().Name())
 	return a.w.addRow(rec.ref.version(name), &seq)
@@ -205,7 +204,7 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 	return &s, a.w.del(key)
 }
 
-// unkeep deletes a kept disclosure and the task that would drop it.
+// unkeep deletes a disclosure's row in spaceDisclosure, and cancels the task that would delete that row on expiry.
 func (a *applier) unkeep(r ref, digest registry.Digest, until registry.Millis) error {
 	d := digest.Bytes()
 	if err := a.w.del(r.disclosure(d)); err != nil {

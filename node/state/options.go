@@ -13,8 +13,8 @@ import (
 )
 
 // The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 100 MiB of the cache. A larger
-// cache gains little, because within a node's 1 GiB of memory it could still hold only a few per cent of the data blocks, and the
-// operating system already caches the files in free memory.
+// cache would gain little: within a node's 1 GiB of memory, it could hold only a few per cent of the data blocks. The operating
+// system also caches the files in free memory.
 const (
 	DefaultCacheBytes    = 128 << 20
 	DefaultMemTableBytes = 16 << 20

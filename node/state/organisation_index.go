@@ -7,8 +7,8 @@ import "github.com/dcann/dcann/registry"
 //
 // For example, an accredited organisation that changes its name becomes pending, until the operator accredits the new version.
 
-// organisationChanged carries the accreditation over to the organisation's new record, and updates the indexes. If the operation
-// changes the organisation's status, organisationChanged appends a second log entry.
+// organisationChanged updates an organisation's status and indexes after an operation has changed its record. If the status
+// changes, organisationChanged appends a second log entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	status := orgStatusRow{}
@@ -89,8 +89,8 @@ func (a *applier) index(r ref, old, updated *registry.Record) error {
 	return a.reindex(r, indexLEI, []string{old.LEI}, updated.LEI)
 }
 
-// reindex moves an organisation's row to newValue in one index, which the argument "by" selects. The row may currently be under
-// any of oldValues. An empty value has no row.
+// reindex moves an organisation's row to newValue in one index, such as indexName. The row may currently be under any of
+// oldValues. An empty value has no row.
 func (a *applier) reindex(r ref, by byte, oldValues []string, newValue string) error {
 	if len(oldValues) == 1 && oldValues[0] == newValue {
 		return nil

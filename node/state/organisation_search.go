@@ -45,8 +45,8 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.ClusterVersion, name)[0] }, nil
 }
 
-// SearchOrganisations returns one page of the organisations that match q. They are sorted by name if q sets Name or ByName,
-// provided that q.LEI and q.Domain are empty. Otherwise they are sorted by the digests in their identifiers.
+// SearchOrganisations returns one page of the organisations that match q. They are normally sorted by the digests in their
+// identifiers. q.Name or q.ByName sorts them by name instead, unless q.LEI or q.Domain is set.
 //
 // Pass nextCursor as q.After in the following call. nextCursor is empty on the last page. Any page may be shorter than q.Limit,
 // because one call examines at most MaxOrganisationsScanned records. The error's kind is Invalid for a bad q.After.
@@ -133,7 +133,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 		}
 	}
 
-	// The stamp lets the caller cache the view. It must be taken before the record is read.
+	// The stamp tells a caller that caches the view when the record has changed. Take it before reading the record.
 	stamp := s.stamp(ref)
 	rec, err := loadRecord(r, ref.id())
 	if err == nil && rec == nil {
@@ -150,8 +150,8 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*view.Reco
 	return v, nil
 }
 
-// The method selects reports whether an organisation matches all filters of q. The status argument says whether the
-// organisation's record is active or deactivated. orgStatus is the accreditation status, which is compared with q.Status.
+// The method selects reports whether an organisation matches all filters of q. A deactivated organisation never matches. q.Status
+// is compared with the accreditation status, orgStatus, and not with the record's status.
 func (q *OrganisationQuery) selects(status registry.Status, orgStatus registry.OrgStatus, r *registry.Record) bool {
 	switch {
 	case status != registry.Active:

@@ -32,8 +32,8 @@ func (fx *fixture) search(q OrganisationQuery) (names []string) {
 	}
 }
 
-// A search matches names by case-insensitive prefix, and domains exactly. By default it omits deactivated organisations. All the
-// fixture's organisations are providers with the domain vault.example and no LEI. createProvider also accredits them.
+// A search matches names by case-insensitive prefix, and domains exactly. It omits deactivated organisations. All the fixture's
+// organisations are providers with the domain vault.example and no LEI. createProvider also accredits them.
 func TestOrganisationIsFoundByNameOrDomain(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

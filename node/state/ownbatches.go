@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// maxOwnBatches is the capacity of ownBatches. By default, a leader has at most 20 Raft entries in flight. A batch that was
-// evicted is decoded again.
+// maxOwnBatches is the capacity of ownBatches. By default, a leader has at most 20 Raft entries in flight. If a batch is evicted
+// before it is applied, ApplyBatch decodes it from its Raft entry.
 const maxOwnBatches = 32
 
 // ownBatches caches the batches that this node has proposed and not yet applied. Their commands are parsed already, so the leader
@@ -20,7 +20,7 @@ type ownBatches struct {
 // ownBatch is a batch and its encoding.
 type ownBatch struct {
 	data  []byte
-	sum   uint32 // the CRC-32 that the "data" field had when the batch was encoded
+	sum   uint32 // checksum (CRC-32) of data, computed right after encoding
 	batch *Batch
 }
 
@@ -41,9 +41,9 @@ func (s *Store) EncodeAndCacheBatch(b *Batch) ([]byte, error) {
 	return data, nil
 }
 
-// The method take removes and returns the cached batch for the given bytes, or returns nil. The second result is false if the
-// bytes have changed since they were encoded, for example because of faulty memory. The cached batch then differs from the batch
-// that the other nodes apply.
+// The method take removes and returns the cached batch that was encoded as the given bytes, or returns nil. If the bytes have
+// changed since then, for example because of faulty memory, the second result is false. The cached batch then differs from what
+// the other nodes apply.
 func (o *ownBatches) take(data []byte) (b *Batch, intact bool) {
 	own := o.remove(data)
 	return own.batch, own.batch != nil && own.sum == crc32.ChecksumIEEE(data)

@@ -13,9 +13,9 @@ import (
 
 // validatePolicy validates a signed policy. For the error kinds, see SignedPolicy.Check.
 //
-// On the leader (in.proposing), a repeat of the current policy is a duplicate, and a repeat of an earlier policy is rejected with
-// Conflict. ApplyBatch treats both kinds of repeat as duplicates. It also verifies a policy's signature again, which is cheap
-// because policies are rare.
+// Before the leader proposes a policy (in.proposing), it treats a resubmission of the current policy as a duplicate, and rejects
+// a resubmission of an earlier one with Conflict. ApplyBatch treats both as duplicates. It also verifies a policy's signature
+// again, which is cheap because policies are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
 		_, storedName, err := loadPolicy(in, p.Version)
@@ -71,7 +71,7 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 
 // appendPolicyEntry appends an accepted policy to the registry's log.
 //
-// Policies have entries only once the cluster version has reached VersionWithLog. The entries are numbered from 0 (seq). For
+// Policies are logged only from VersionWithLog on, so an entry's seq, which counts from 0, differs from the policy's version. For
 // example, if policy version 3 was in force when the cluster reached VersionWithLog, that policy has seq 0, and policy version 4
 // has seq 1.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {

@@ -27,7 +27,7 @@ func TestEachPolicyMustBeAuthorisedByPreviousOne(t *testing.T) {
 	msg, err := next.Sign(fx.accreditationKey)
 	must(t, err)
 
-	// The Seq of the result is the policy's version. Submitting the same text again changes nothing.
+	// The Seq of the result is the policy's version. Submitting the same signed policy again changes nothing.
 	r := fx.mustSucceed(fx.submit(checkPolicy(fx.store, []byte(msg.Compact()))))
 	switch {
 	case r.Seq != 2:

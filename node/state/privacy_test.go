@@ -25,8 +25,8 @@ func (fx *fixture) createPassportWithDecoys(o *org, visibility registry.Visibili
 	return p, d
 }
 
-// A change to a private strand or to its provider must not affect the public record. A new log position would reveal the strand.
-// A cache miss would reveal it too, because rebuilding the response takes longer.
+// A change to a private strand or to its provider must not affect the public record. If the record's log position changed, that
+// would reveal the strand. So would the eviction of a cached response, because rebuilding it takes longer.
 func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 	t.Parallel()
 	for _, visibility := range []registry.Visibility{registry.Granted, registry.Public} {
@@ -71,7 +71,7 @@ func TestPublicViewDoesNotLeakPrivateStrand(t *testing.T) {
 			}
 		}
 
-		// The same holds when the strand was removed, and its disclosure expires after the recovery window.
+		// Remove the strand, and let its disclosure expire. The expiry must not reveal a private strand either.
 		fx.mustUpdate(p, secondKey, p.record())
 		before := fx.record(p.id)
 		fx.now = before.Updated + window + 1

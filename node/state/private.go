@@ -7,14 +7,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file serves a holder's view of their own passport. A passport consists of strands, the parts of the holder's data. Other
-// clients see only the public strands; the holder also sees the private ones.
+// This file serves a holder's view of their own passport, which includes the private strands. Other clients see only public
+// strands.
 
-// maxEarlier limits the length of view.Record.Earlier. It is eight times the maximum number of strands in a passport.
+// maxEarlier limits how many disclosures of removed strands a holder's view includes (view.Record.Earlier). It is eight times the
+// maximum number of strands in a passport.
 const maxEarlier = 512
 
-// RecordWithPrivateStrands verifies a holder's signed request, and returns the holder's own view of their record. The "now"
-// argument is the node's clock.
+// RecordWithPrivateStrands verifies a holder's signed request, and returns the holder's own view of their record. The request's
+// age is checked against the node's clock, which the caller passes in.
 //
 // Unlike Record, it includes the private strands. It also works for a deactivated passport, and for one that has moved and is not
 // purged yet. The view must not be cached or shown to anyone else.

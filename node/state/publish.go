@@ -24,18 +24,18 @@ import (
 // Publication is the newest signed checkpoint of one timeline. It must not be modified.
 type Publication struct {
 	proof.Checkpoint        // the checkpoint's Quorum field is not set
-	Key              string // note verifier key of the log's signature
+	Key              string // the key that verifies the registry's signature, in signed note format
 
-	// The parts that all proof bundles for this checkpoint share.
+	// The checkpoint's seal and its inclusion proof, which are the same in every bundle for this checkpoint.
 	seal      proof.Seal
 	sealProof string
-	// The field subjects holds the Merkle map as it was at the seal. It is nil if the log had more than maxRewind entries after
-	// the seal when the node started.
+	// The field subjects holds the Merkle map as of the checkpoint's seal. It is nil if the map was not rebuilt at startup,
+	// because more than maxRewind log entries followed that seal.
 	subjects *merkle.Map
 }
 
-// maxRewind limits how many log entries a node reads at startup to roll the newest map back to the published one. The published
-// seal lags by more than this many entries only if the registry has stopped publishing.
+// maxRewind limits how many log entries a node reads at startup to rebuild the Merkle map as of the published checkpoint. The
+// checkpoint falls further behind than this only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
 // checkpointRow holds the bytes of the last CheckpointCommand of a timeline.
@@ -81,9 +81,9 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 		return Result{}, c.unreadable(err)
 	}
 
-	// A checkpoint must not share its Raft entry with a seal. A seal with a large backlog writes parts of the Merkle trees to
-	// Pebble before the rest of its Raft entry. After a crash between these writes, the node would replay the entry with a tree
-	// that is larger than the checkpoint, and would reject a checkpoint that the other nodes accepted.
+	// A checkpoint must not share its Raft entry with a seal. A seal that has many leaves to add commits some of them to Pebble
+	// before the rest of its Raft entry. A node that crashed in between would replay the entry with a tree that is larger than
+	// the checkpoint. It would then reject a checkpoint that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
@@ -263,7 +263,7 @@ func (l Log) UnpublishedCheckpoint(originHost string) (c proof.Checkpoint, ok bo
 	}, true
 }
 
-// CheckRoot checks the first "size" leaves of the stored log. They must have the given root, and must end in a seal.
+// CheckRoot checks that the stored log had the given root at the given size, and that its last leaf at that size is a seal.
 //
 // The error wraps proof.ErrOtherRoot only if the stored log provably had a different root. A failed read or a damaged tile never
 // causes that error.

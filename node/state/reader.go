@@ -9,8 +9,7 @@ import (
 	"github.com/dcann/dcann/internal/pebbledisk"
 )
 
-// This file has the two implementations of the reader interface that read committed rows. A third implementation, the writer
-// type, also sees uncommitted writes.
+// This file has the two readers of committed rows. The third reader, the type writer, also sees uncommitted writes.
 
 // A reader reads rows by key. Its view method calls f with the value, which is valid only during the call, and reports whether
 // there is such a row.
@@ -35,8 +34,8 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 }
 
 // bloomReader is a reader for rows that usually do not exist, such as the record that a create operation is about to add. It
-// checks the Bloom filters of all LSM levels before it reads a block. The "committed" reader uses Pebble's Get instead. Get skips
-// the filters of the lowest level, which holds nearly all rows, and so reads a block from the disk even for a missing row.
+// checks the Bloom filters of all LSM levels before it reads a block. Pebble's Get, which the type committed uses, skips the
+// filters of the lowest level. That level holds nearly all rows, so Get reads a block from disk even for a missing row.
 //
 // A bloomReader sees the rows as of its first read, until its close method resets it. It is not safe for concurrent use.
 type bloomReader struct {

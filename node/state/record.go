@@ -151,8 +151,8 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
-// checkHome returns an error of kind Misdirected unless the record with this id resides in this registry's country (the argument
-// "here"). rec is nil if the record has no row.
+// checkHome returns a Misdirected error unless the record is currently registered in the given country. rec is nil if the record
+// has no row.
 func (rec *record) checkHome(id registry.ID, here registry.Country) error {
 	if rec == nil {
 		return checkIssuedIn(id, here)
@@ -164,13 +164,12 @@ func (rec *record) checkHome(id registry.ID, here registry.Country) error {
 	return err
 }
 
-// checkIssuedIn returns an error of kind Misdirected unless id was created in the country "here". Unlike checkHome, it ignores
-// moves.
+// checkIssuedIn returns a Misdirected error unless id was created in the given country. Unlike checkHome, it ignores moves.
 func checkIssuedIn(id registry.ID, here registry.Country) error {
 	return registry.Home(nil).Check(id, here)
 }
 
-// The method check detects a damaged row: one that lacks parts on which other code relies.
+// The method check returns an error if the row lacks a field that other code relies on, which means that it is damaged.
 func (rec *record) check() error {
 	l := rec.lineage
 	switch {
@@ -229,8 +228,8 @@ func (o *operationRow) operation() (*registry.Operation, error) {
 	return op, nil
 }
 
-// opName returns the name (hash) of the operation that holds the current record. The names of the first and the newest operation
-// are already known, so only other operations are hashed.
+// opName returns the ID of the operation that holds the current record. It computes that hash only if the operation is neither
+// the first nor the newest, whose IDs are already known.
 func (rec *record) opName() registry.OpID {
 	switch rec.lineage.RecordSeq {
 	case 0:
@@ -274,7 +273,7 @@ func keyRows(keys []registry.Key) []keyRow {
 	return rows
 }
 
-// newStrandRow converts a disclosure, the clear text that describes one strand (part) of a passport's data, to its stored form.
+// newStrandRow converts a strand's disclosure to its stored form.
 func newStrandRow(d registry.Disclosure) (strandRow, error) {
 	plain, err := jws.DecodeBase64(d.Text)
 	if err != nil {

@@ -59,7 +59,7 @@ func TestInvalidOperationsGetMatchingErrorKind(t *testing.T) {
 	must(t, err)
 	fx.wantRefused(registry.Misdirected, errorOf(fx.submitOp(op)))
 
-	// The eleventh operation within an hour: the create operation, the update above and these 8 updates use up the quota of 10.
+	// The create operation, the update above and these 8 updates use up the hourly quota of 10, so the next one is refused.
 	for range 8 {
 		fx.mustUpdate(p, firstKey, p.record())
 	}

@@ -45,13 +45,13 @@ type company struct {
 	asOf   map[registry.Country]wire.Time
 	rows   map[registry.ID]*customerRow
 
-	truth                   map[registry.ID][]truth // oldest first
+	truth                   map[registry.ID][]truth // each record's expected values over time, oldest first
 	checked, used, resolved int
 }
 
 type customerRow struct {
 	record string
-	watch  []string // nil if the row is dirty
+	watch  []string // nil if the record must be resolved again
 }
 
 // A truth holds the expected value of a record: what the registries had published at a given time.
@@ -68,8 +68,8 @@ func (c *company) work() {
 		c.t.Cleanup(c.second.Close)
 	}
 
-	// A resolver withholds a strand if it has verified a change to the strand, and that change was then lost in a restore. A new
-	// resolver remembers no such change, so it returns the registry's actual state.
+	// If a restore loses a change to a strand, a resolver that had verified the change withholds the strand. A new resolver has
+	// never seen the change, so it returns the registry's actual state.
 	fresh := resolver.New(c, resolver.Options{Now: c.clock})
 	defer fresh.Close()
 	for _, id := range c.ids {

@@ -58,14 +58,14 @@ type followedHistory struct {
 	providers  []*org // one in xa and one in xb
 	holders    []followedHolder
 	ids        []registry.ID          // every ID that the test looks up
-	formerLogs string                 // trust file lines that precede the current logs
+	formerLogs string                 // trust file lines for the logs of earlier timelines
 	observe    func(*followedHistory) // runs after each change is published
 
 	turn                 sync.Mutex // the test holds this lock while it changes the network
 	cache                resolver.Cache
 	following, reference *resolver.Resolver
 	lookups, extended    int
-	allExpire            bool // the last step must invalidate all cached results for xa
+	allExpire            bool // true if the step just run must invalidate all cached results for xa
 }
 
 type followedHolder struct {
@@ -323,7 +323,7 @@ func (h *followedHistory) changeTrust() {
 	h.allExpire = true
 }
 
-// The step "restore" rolls xa back to a backup. That loses a withdrawal that both resolvers have verified.
+// The step "restore" rolls xa back to a backup. The backup lacks a provider's withdrawal that both resolvers have verified.
 func (h *followedHistory) restore() {
 	p := h.newHolder(h.providers...)
 	h.check()
@@ -340,5 +340,5 @@ func (h *followedHistory) restore() {
 	h.allExpire = true
 	h.check()
 
-	h.changeProvider() // this must not bring the lost strand back
+	h.changeProvider() // the strand whose withdrawal was lost must stay withheld
 }

@@ -167,7 +167,7 @@ func (h *rememberedHistory) move() {
 	from.mustApply(p.person, from.signTransfer(p.person, to.country))
 	h.check()
 	h.passWindow()
-	// Check here at least once, so that the resolver sees a closed record.
+	// The passport is between countries. Look it up in at least one move, so that the outcome Moved is tested.
 	if h.outcomes[resolver.Moved] == 0 || h.random.IntN(2) == 0 {
 		h.check()
 	}

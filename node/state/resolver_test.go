@@ -130,7 +130,7 @@ func (n *network) newResolver() *resolver.Resolver {
 // noError is the kind to expect from a lookup that succeeds.
 const noError resolver.Kind = ""
 
-// resolve publishes the logs of all countries and resolves p. The argument "want" is the expected error kind.
+// resolve publishes the logs of all countries, resolves p, and checks that the error has the wanted kind.
 func (n *network) resolve(r *resolver.Resolver, p *person, want resolver.Kind) (*resolver.Result, *resolver.Error) {
 	n.t.Helper()
 	for _, fx := range n.all() {
@@ -308,9 +308,9 @@ func TestResolverRefusesFalseMoveDestination(t *testing.T) {
 	n.resolve(r, alice, noError)
 }
 
-// A passport moves from xc to xb, back to xc, and on to xa. It then leaves for xb again. Until it arrives there, xb still has the
-// forwarding pointer to xc from the passport's first stay. The resolver must not follow that pointer, whether xb has kept or
-// purged the passport's rows.
+// A passport moves from xc to xb, back to xc, on to xa, and then leaves for xb again. Until it arrives, xb still reports that the
+// passport has moved to xc, which is out of date. The resolver must not follow that pointer, whether or not xb has already
+// deleted the passport's rows.
 func TestResolverIgnoresOutdatedForwardingPointer(t *testing.T) {
 	for name, later := range map[string]time.Duration{"kept": time.Second, "purged": 2 * keptAfterArrival} {
 		t.Run(name, func(t *testing.T) {
@@ -374,7 +374,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 		}
 	}
 
-	// A correct hint avoids the search. A wrong hint is harmless.
+	// If the caller hints at the right country, the resolver queries no others. A wrong hint is harmless.
 	for hint, mayAskOthers := range map[registry.Country]bool{"xc": false, "xb": true, "xa": true, "zz": true} {
 		r = n.newResolver()
 		n.requests = nil
@@ -389,7 +389,7 @@ func TestMovedPassportResolvesAfterOldCountryLeavesFederation(t *testing.T) {
 		}
 	}
 
-	// An unreachable country matters only if the passport is not found elsewhere.
+	// If one country is unreachable, the lookup fails only if no other country has the passport.
 	n.setFailure("xb", resolver.Unreachable)
 	n.resolve(n.newResolver(), movedOut, noError)
 	n.resolve(n.newResolver(), stayed, resolver.Unreachable) // the passport might be in xb

@@ -66,9 +66,8 @@ func TestCurrentPolicyDecidesWhetherKeyIsRestricted(t *testing.T) {
 	daily := testkit.Key()
 	both := []jws.Multikey{fx.accreditationKey.Public().Multikey(), daily.Public().Multikey()}
 
-	// Service keys are restricted only if the policy also has an accreditation key that is not a service key. Here both keys are
-	// service keys, so the daily key is unrestricted. The daily key can therefore sign a policy that restricts the daily key
-	// itself. It can also resubmit that policy.
+	// Service keys are restricted only if some accreditation key is not a service key. In the first policy both keys are service
+	// keys, so the daily key may sign the next policy, which restricts it. Resubmitting that policy still succeeds.
 	fx.mustSucceed(fx.submitPolicy(fx.nextPolicy(both, both...), fx.accreditationKey))
 	restricting := fx.nextPolicy(both, both[1])
 	fx.mustSucceed(fx.submitPolicy(restricting, daily))

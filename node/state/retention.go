@@ -109,7 +109,7 @@ func (a *applier) keepStrands(valid validatedOp, next *record) error {
 	return a.reviseKept(ret, next)
 }
 
-// reviseKept recomputes the expiry of the disclosures that were kept for operations that are no longer undoable.
+// reviseKept recomputes the expiry of each disclosure that was kept for an operation that has just stopped being undoable.
 //
 // This can also extend an expiry. Suppose that recovery R undoes update U. R can itself be undone, and has the same base as U.
 // The disclosures of that base are then kept until the window of R ends.
@@ -168,7 +168,7 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	return a.w.set(dueKey(row.Until, dropDisclosure, r, d[:]), []byte{})
 }
 
-// The method drop finishes the removal of a disclosure whose row is gone: it queues the old bytes to be wiped from the files.
+// The method drop queues a deleted disclosure for the erasure scrub, which wipes its old bytes from the database files.
 //
 // It preserves the strand's acceptance state (Accepted). The provider's statements about a strand are numbered in the public log,
 // and the numbering must continue if the disclosure is sent again.

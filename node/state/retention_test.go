@@ -15,8 +15,8 @@ import (
 // These tests cover how long the store retains the disclosure of a removed strand. A signed record lists only a strand's digest,
 // and the disclosure is the text behind that digest.
 //
-// The constant firstKey is the strongest rotation key, and the constant "window" is the recovery window. p.record lists exactly
-// the digests that it is given, so p.record() removes all strands. Times are in milliseconds.
+// firstKey is the strongest rotation key, and window is the length of the recovery window. p.record lists exactly the digests
+// that it is given, so p.record() removes all strands. Times are in milliseconds.
 
 // countRows counts the rows whose keys begin with space.
 func (fx *fixture) countRows(space byte) (n int) {
@@ -208,7 +208,6 @@ func TestStrandStaysAcceptedAfterDisclosureIsResubmitted(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// A strand that is removed from the record and added again keeps its acceptance.
 func TestRemovedStrandKeepsAcceptanceWhenAddedAgain(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -22,8 +22,8 @@ const rowVersion = 1
 // full day of operations recorded for the quotas.
 const maxRow = 4 << 20
 
-// recordRow is a row of spaceRecord. A lookup needs only this row and the rows of the organisations that it names. The
-// tombstone of an erased or purged record has only Lineage and Position.
+// recordRow is a row of spaceRecord. A lookup needs only this row and the rows of the organisations that it names. When a record
+// is erased, or deleted after a move abroad, a tombstone remains that has only Lineage and Position.
 type recordRow struct {
 	_         struct{} `cbor:",toarray"`
 	Lineage   lineageRow
@@ -32,7 +32,7 @@ type recordRow struct {
 	Keys      []keyRow
 	Op        *operationRow // the operation that holds the current record (number Lineage.RecordSeq)
 	Strands   []strandRow   // the strands whose disclosures are stored, in the order of their digests
-	Kept      uint64        // how many disclosures are kept in spaceDisclosure only for older versions
+	Kept      uint64        // number of removed strands whose disclosures are in spaceDisclosure
 	OrgStatus *orgStatusRow // nil for a passport
 }
 
@@ -120,8 +120,8 @@ type operationRow struct {
 	Undone bool
 }
 
-// strandRow is a strand, one part of a passport's data. Plain is its disclosure, the JSON text that describes it. Strand is the
-// same text decoded. Storing both costs hardly any disk space, because compression removes the repetition.
+// strandRow is a stored strand. Plain is the JSON text of its disclosure, and Strand is the same text decoded. Storing both costs
+// hardly any disk space, because compression removes the repetition.
 type strandRow struct {
 	_        struct{} `cbor:",toarray"`
 	Plain    []byte
@@ -164,7 +164,7 @@ type orgStatusRow struct {
 	Epoch     uint64
 	Iat       int64
 	Reason    string
-	Seq       uint64             // seq of the operation that the last "active" statement accredited
+	Seq       uint64             // seq of the record version that the operator last accredited
 	Effective registry.OrgStatus // derived from Status and the record in force
 	Since     registry.Millis    // when Effective began
 	Count     uint64             // number of log entries for changes of the effective status

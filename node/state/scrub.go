@@ -20,8 +20,8 @@ import (
 //  2. It compacts the tables that hold these writes down to the last level. This drops all old values (scrub_tables.go).
 //  3. It waits until the replaced tables are deleted.
 
-// scrubRow is the progress of the latest scrub pass. The row is stored in the database that is being scrubbed. It therefore stays
-// consistent with the SSTables, even after a crash or in a copy of the database.
+// scrubRow is the progress of the latest scrub pass. The row is stored in the database that is being scrubbed. The recorded
+// progress therefore stays consistent with the SSTables, even after a crash or in a copy of the database.
 type scrubRow struct {
 	_         struct{}        `cbor:",toarray"`
 	Clean     uint64          // data erased up to this Raft index is gone from all tables
@@ -39,7 +39,7 @@ type scrubPass struct {
 	// The field position is the key up to which the pass has compacted the tables. After a restart, the next step recomputes the
 	// position from the tables.
 	position  []byte
-	compacted float64 // the fraction of table bytes that precede "position"
+	compacted float64 // fraction of all table bytes that lie before position, in key order
 }
 
 // tableScrub holds a Store's state for the erasure scrub.
@@ -143,8 +143,8 @@ func (s *Store) rewriteStep(ctx context.Context, pass scrubPass) error {
 	return s.savePass(pass)
 }
 
-// fenceStep ends the first phase by saving Pebble's newest sequence number in pass.Fence. The pass ignores tables that hold only
-// later writes.
+// fenceStep ends the first phase by saving Pebble's newest sequence number in pass.Fence. The second phase skips tables that hold
+// only writes with higher sequence numbers.
 func (s *Store) fenceStep(pass scrubPass) error {
 	if err := s.Flush(); err != nil {
 		return err

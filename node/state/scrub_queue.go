@@ -84,8 +84,8 @@ func (s *Store) queueBetween(after, through uint64) (*pebble.Iterator, error) {
 	return it, nil
 }
 
-// queuedKeys returns the distinct keys queued by the Raft entries in (after, through], sorted. Once it has read "limit" rows, it
-// stops at the end of the current entry. It also returns the Raft index up to which it has read all rows.
+// queuedKeys returns the distinct keys queued by the Raft entries in (after, through], sorted. After reaching the row limit, it
+// still reads the remaining rows of the current entry. It also returns the Raft index up to which it has read all rows.
 func (s *Store) queuedKeys(after, through uint64, limit int) (keys [][]byte, reached uint64, err error) {
 	it, err := s.queueBetween(after, through)
 	if err != nil {

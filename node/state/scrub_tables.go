@@ -24,8 +24,9 @@ import (
 // longer queue touches most tables anyway.
 const maxSelectiveRows = 4096
 
-// seekTable looks for a table above the last level that still holds writes from before pass.Fence. It advances pass.position to
-// the first key that such a table covers, and reports whether there is such a key.
+// seekTable finds the next key at which to compact, stores it in pass.position, and reports whether there is one. The key lies in
+// a table above the last level that still holds writes from before pass.Fence. If the queue is short (maxSelectiveRows), only
+// queued keys are considered.
 func (s *Store) seekTable(pass *scrubPass) (found bool, err error) {
 	keys, reached, err := s.queuedKeys(pass.Clean, pass.Through, maxSelectiveRows)
 	if err != nil {
@@ -100,8 +101,8 @@ func newestWrite(levels [][]pebble.SSTableInfo) (newest uint64) {
 func keyAfter(key []byte) []byte { return append(bytes.Clone(key), 0) }
 
 // compactRange compacts the tables that overlap a range, level by level. If the range is a single key, each compaction is small:
-// it reads one table, plus the tables that overlap it in the next level. Pebble splits its tables so that these overlapping
-// tables total about ten times the size of that one table.
+// it reads one table, plus the tables that overlap it in the next level. Pebble splits its tables so that the overlapping tables
+// total about ten times the size of the upper table.
 func (s *Store) compactRange(ctx context.Context, start, end []byte) error {
 	s.scrub.events.counting.Store(true)
 	defer s.scrub.events.counting.Store(false)
@@ -176,7 +177,7 @@ func (s *Store) retryDeletions() error {
 // tableEvents collects Pebble's table deletion and compaction events. It is safe for concurrent use.
 type tableEvents struct {
 	undeleted sync.Map    // the paths of the obsolete tables that could not be deleted
-	counting  atomic.Bool // a scrub is compacting
+	counting  atomic.Bool // true while a scrub is compacting
 
 	mu               sync.Mutex
 	written, largest uint64

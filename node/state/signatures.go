@@ -19,13 +19,13 @@ import (
 // verification therefore depends only on the command's bytes and on the record version that the command names in its Pins field.
 // testdata/signatures.json has the edge cases.
 
-// receivedObject is the signed object of a command that this node has decoded.
+// receivedObject holds the results of parsing and verifying the signed object in a decoded command.
 type receivedObject struct {
 	object   registry.Signed // nil if parseErr is set
 	parseErr error
 
 	message jws.Message // zero if formErr is set
-	formErr error       // nil only if the bytes are a JWS whose payload lists all attached disclosures
+	formErr error       // set if the bytes are not a JWS, or if the payload lacks an attached disclosure's digest
 
 	key       jws.Multikey // the key against which the signature was checked
 	signature error        // the verification error; nil if the signature is valid
@@ -64,8 +64,8 @@ func (s *Store) decodeEntries(entries []Entry) []*Batch {
 	}
 	s.receiveAll(unchecked)
 
-	// If an entry was damaged after this node encoded it, the entry can stop all other nodes. In that case this node applies its
-	// cached, undamaged batch, so that the operator can use this node to recover the cluster.
+	// If an entry that this node proposed was damaged after encoding, it may be fatal to all other nodes. This node then applies
+	// its cached, undamaged batch and keeps running, so that the operator can recover the cluster from it.
 	for i, own := range changed {
 		if own != nil && s.isFatalToApply(batches[i]) {
 			batches[i] = own
@@ -140,8 +140,8 @@ func parseEnvelope(raw []byte) (jws.Message, error) {
 	return message, nil
 }
 
-// signingKey returns the key that the header's kid names. The kid is either the key itself, or the ID of a key in the record that
-// c pins. The result is "" if there is no such key.
+// signingKey returns the key that the header's kid names, or "" if there is no such key. A kid is either the key itself, or has
+// the form <DID>#<key id>. In the second case, the DID must be that of the record in c.Pins.
 func signingKey(r reader, c *Command, message jws.Message) (jws.Multikey, error) {
 	kid := message.Header().Kid
 	did, keyID, listed := strings.Cut(kid, "#")

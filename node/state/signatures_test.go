@@ -25,7 +25,7 @@ func fixtureBelowSignaturesVersion(t *testing.T) *fixture {
 	return fx
 }
 
-// foreignEntry returns the next entry, as another node would have proposed it.
+// foreignEntry returns the next Raft entry, as another node would have proposed it.
 func (fx *fixture) foreignEntry(commands ...Command) Entry {
 	fx.index++
 	data, err := (&Batch{Time: fx.now, Seed: seedOf(fx.index), Commands: commands}).Encode()
@@ -226,7 +226,7 @@ func TestSignatureVectors(t *testing.T) {
 			t.Errorf("%s: got %+v, want valid: %t", v.Note, r, v.Valid)
 		}
 
-		// The leader must not propose what the other nodes reject.
+		// If followers would reject the signature, the leader must not propose the operation.
 		op, err := registry.ParseOperation([]byte(v.Operation))
 		if err == nil {
 			err = op.Hopeless()

@@ -10,7 +10,7 @@ import (
 // This file has the steps that all signed objects go through: parse, load the signer's record, validate, apply. Validation runs
 // twice with the same code: on the leader before the proposal (Store.ValidateAndBuildProposal), and on every node in ApplyBatch.
 
-// signedCommand completes the spec of a command that carries a signed object.
+// signedCommand adds the parse, replay, validate and apply functions to the spec of a command that carries a signed object.
 //
 // The parse function is for an object from a client. The replay function parses a committed object, and may skip the checks that
 // do not depend on the state. The validate function runs all other checks.
@@ -79,10 +79,9 @@ type inputs struct {
 	// or if the record is not stored here.
 	issuer *record
 
-	// The field proposing is true in Store.ValidateAndBuildProposal, and false in ApplyBatch. Some checks run only if it is true,
-	// such as the checks of names and of the signature. ApplyBatch checks signatures separately (signatures.go). The leader saves
-	// the head of the issuer's record in Command.Pins, so the command is rejected if that record changes before the command is
-	// applied.
+	// The field proposing is true in Store.ValidateAndBuildProposal, and false in ApplyBatch. Some checks, such as those of names
+	// and of the signature, run only when proposing. ApplyBatch checks signatures separately (signatures.go). It also rejects the
+	// command if the issuer's record has changed since the proposal, which it detects by the head in Command.Pins.
 	proposing      bool
 	zone           TrustFunc // the keys of other countries' registries; set only when proposing
 	timelineNumber uint64    // the current Timeline.Number; set only when proposing

@@ -8,8 +8,8 @@ import (
 )
 
 // The type snapshots tracks Pebble's open read snapshots. A snapshot may still be able to read erased data, and the erasure scrub
-// must wait until such snapshots are closed. Snapshots are counted in generations, and each call of awaitOpen starts a new
-// generation.
+// must wait until such snapshots are closed. Each call of awaitOpen starts a new generation of snapshots, so that it does not
+// wait for those opened after the call.
 type snapshots struct {
 	mu  sync.Mutex
 	gen *sync.WaitGroup // counts the open snapshots of the current generation (nil until the generation has one)

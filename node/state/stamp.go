@@ -28,7 +28,6 @@ func slotOf(r ref) uint32 { return binary.BigEndian.Uint32(r[2:]) % versionSlots
 
 func (t *versionTable) bump(slot uint32) { t[slot].Add(1) }
 
-// The method read returns the current version of a slot.
 func (t *versionTable) read(slot uint32) view.ChangeCounter {
 	return view.ChangeCounter{Slot: slot, Value: t[slot].Load()}
 }

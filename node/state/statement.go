@@ -9,11 +9,11 @@ import (
 )
 
 // This file has the storage that all statements share. A statement is a signed object about someone else's record: a status
-// statement about an organisation, or a provider's acceptance (its promise to store a part of a passport's data). A statement's
-// name is its hash. Each accepted statement has an entry in the registry's log.
+// statement about an organisation, or a provider's acceptance of a passport's strand. A statement's name is its hash. Each
+// accepted statement has an entry in the registry's log.
 
-// knownStatement detects a duplicate: it returns the original result if the statement was accepted before, and nil
-// otherwise. Statements about an erased record are not recognised.
+// knownStatement detects a duplicate: it returns the original result if the statement was accepted before, and nil otherwise. It
+// also returns nil if the record that the statement is about has been erased.
 func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	var row knownRow
 	found, err := r.view(statementKey(name), func(v []byte) error { return decodeRow(v, &row) })

@@ -26,7 +26,7 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	}
 	env := registry.StatusEnv{Now: in.now, Clock: in.clock, Policy: in.policy}
 	var acc registry.Accreditation
-	// The env.Named callback sets storeErr, so that a failure of the store is not reported as a rejection.
+	// env.Named saves a database failure in storeErr, so that the failure is not reported as a rejection.
 	var storeErr error
 	if org != nil && org.lineage.Kind == registry.Organisation {
 		acc = org.OrgStatus.accreditation()
@@ -57,8 +57,9 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }
 
-// checkRestrictedStatus rejects a revocation or a raised epoch, both irreversible, if a restricted key has signed it. Only the
-// leader enforces this rule. ApplyBatch does not, because it must reach the same result as older releases, which lack the rule.
+// checkRestrictedStatus stops a restricted key from revoking an organisation or raising its epoch, since neither can be undone.
+// Only the leader enforces this rule. ApplyBatch does not, because it must reach the same result as older releases, which lack
+// the rule.
 func checkRestrictedStatus(policy *registry.Policy, st *registry.StatusStatement, present registry.Accreditation) error {
 	switch {
 	case !policy.Restricts(st.Signer):
@@ -76,8 +77,8 @@ func restrictedKeyError(key jws.Multikey, action string) error {
 		"sign with an unrestricted accreditation key", key, action)
 }
 
-// namedRecord looks up the operation op. A status statement uses op to identify a version of an organisation. namedRecord returns
-// the operation's seq, and the record that the operation contains, or nil if it contains none.
+// namedRecord returns the version of an organisation's record that a status statement identifies by the operation ID op. It also
+// returns that operation's seq. The record is nil if the operation contains none.
 func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Record, error) {
 	seq, found, err := findOperation(r, org, op)
 	if err != nil {

@@ -14,9 +14,8 @@ import (
 // spaceDue, keyed by the registry time after which it is due. Whenever a Raft entry is applied, a bounded amount of the due work
 // is done. This is called the sweep. All nodes thus do the same work at the same index.
 //
-// Registry time is the leader's clock, as recorded in each Raft entry. A strand is a part of a passport's data, and a disclosure
-// is the clear text of a strand. When a strand leaves the record, its disclosure is kept until the removal can no longer be
-// undone. To scrub a key is to queue its old values to be wiped from the files.
+// Registry time is the leader's clock, as recorded in each Raft entry. When a strand is removed from a record, its disclosure is
+// kept until the removal can no longer be undone. To scrub a key is to queue its old values to be wiped from the files.
 
 // maxSweep is the sweep's budget: how many rows one Raft entry may process, in addition to its commands.
 const maxSweep = 256
@@ -108,8 +107,8 @@ func (a *applier) runTask(key []byte, budget int) (int, error) {
 	return a.dropExpired(key, ref, registry.DigestOf([32]byte(strand)), until)
 }
 
-// dropExpired runs the task that drops a kept disclosure, and returns the budget used. The "due" argument is the task's key, and
-// "until" is the expiry for which the task was scheduled.
+// dropExpired runs the task that deletes an expired disclosure, and returns the budget used. It takes the task's key (due), and
+// the expiry time for which the task was scheduled (until).
 func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until registry.Millis) (int, error) {
 	kept, err := loadKept(a.w, ref, digest)
 	if err != nil {
@@ -119,7 +118,7 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 		return 1, err
 	}
 	if kept == nil || kept.Until != until {
-		return 1, nil // the task is obsolete
+		return 1, nil // the disclosure is gone, or its expiry has changed since the task was scheduled
 	}
 
 	rec, err := loadRecord(a.w, ref.id())
@@ -143,8 +142,8 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes at most "budget" rows of a record from the given key spaces, and returns the budget used. The "due" argument is
-// the key of the purge task. Once no rows remain, purge deletes that task and returns true for done.
+// purge deletes a record's rows from the given key spaces, as far as the budget allows, and returns the budget used. Once no rows
+// remain, it also deletes the purge task, whose key is passed as due, and reports that it is done.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)
@@ -207,7 +206,7 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 	}
 }
 
-// The method due lowers firstDue to t, the time of a newly scheduled task.
+// The method due notes that a task has been scheduled for time t, so that firstDue remains the time of the earliest task.
 func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
 // dueBefore returns the keys of up to limit tasks that are due at the given time, in order. It also updates firstDue.

@@ -39,7 +39,7 @@ func (l Timelines) Current() Timeline {
 
 // SharedHistoryEnd returns where the given timeline diverges from the current one. The two share the log entries before the
 // returned position, and the Raft entries up to the returned index. For the current timeline, position and index are
-// math.MaxUint64. A timelineNumber of 0 also means the current timeline. The result "known" is false if there is no timeline with
+// math.MaxUint64. A timelineNumber of 0 also means the current timeline. The last result is false if there is no timeline with
 // this number.
 func (l Timelines) SharedHistoryEnd(timelineNumber uint64) (logPosition, raftIndex uint64, known bool) {
 	logPosition = math.MaxUint64

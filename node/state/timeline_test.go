@@ -14,8 +14,8 @@ import (
 // A timeline is a registry's history between two restores. It shares a prefix with the previous timeline. Timeline.Position is
 // the length of that prefix in the registry's log, and Timeline.Index is the prefix's length in the Raft log.
 
-// A registry gets its name and its first timeline when its cluster version rises above 1. Each write then
-// reports the timeline in which it was made.
+// A registry gets its random ID and its first timeline when its cluster version rises above 1. Each write then reports the
+// timeline in which it was made.
 func TestFirstTimelineBeginsAtClusterVersion2(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()

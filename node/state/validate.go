@@ -23,8 +23,8 @@ type checkTimes struct {
 	clock registry.Millis // the leader's unadjusted clock, with which signing times (iat) are compared
 }
 
-// validateOperation runs the checks of registry/DESIGN.md in order, beginning with the check that the record resides here.
-// Lineage.Check lists the kinds of error.
+// validateOperation runs the checks in the order of registry/FORMAT.md. The first check is that the record is registered in this
+// country. Lineage.Check lists the kinds of error.
 func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	rec, err := in.loadResident(op.ID)
 	if err != nil {
@@ -45,8 +45,8 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		}
 		env.RecordAt = func(seq uint64) (*registry.Record, error) { return recordAt(in, rec, seq) }
 	}
-	// A passport lists its parts by their digests. An operation need not resend the clear text (the disclosure) behind
-	// a digest if the registry holds it already.
+	// A passport lists its strands by their digests. An operation need not resend the disclosure behind a digest if the registry
+	// already stores it.
 	env.Held = func(d registry.Digest) (registry.Disclosure, bool) {
 		if rec == nil {
 			return registry.Disclosure{}, false
@@ -102,8 +102,8 @@ func checkRevoked(r reader, valid validatedOp, inForce *registry.Record) error {
 
 // knownOperation detects a duplicate: it returns the original result if op was accepted before, and nil otherwise.
 //
-// For an erased record, only the erase operation itself is recognised. A client that missed the response to its erasure can
-// therefore retry it.
+// For an erased record, only the erase operation itself counts as a duplicate, so that a client that missed the response can
+// retry.
 func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, error) {
 	if rec == nil {
 		return nil, nil

@@ -16,8 +16,8 @@ import (
 )
 
 // This file verifies stored histories with the same verifier that clients use. Stored histories can contain bad signatures: below
-// versionWithSignatures a node applies badly signed commands, and a restore trusts the stored signatures. The check is not part
-// of VerifyContent, because an error from VerifyContent indicates a damaged disk.
+// versionWithSignatures a node applies badly signed commands, and a restore trusts the stored signatures. The check is separate
+// from VerifyContent, whose errors mean that the disk is damaged.
 
 const (
 	recordsPerRead = 128
@@ -60,7 +60,7 @@ type historyChecker struct {
 
 	published *Publication // the checkpoint from which c.trust was built
 	trust     *proof.Trust
-	known     map[merkle.Key]*proof.Subject // the proved policy and providers; nil for a provider that does not verify
+	known     map[merkle.Key]*proof.Subject // verified histories of the policy and of providers; nil if verification failed
 
 	sealed   proof.Sealed
 	verifier *proof.Verifier // the verifier for the checkpoint in c.sealed
@@ -168,8 +168,8 @@ func (rec *record) hasSignedChanges() bool {
 	return slices.ContainsFunc(rec.Strands, func(s strandRow) bool { return s.Accepted != nil })
 }
 
-// The method count verifies a record if it has signed changes, and tallies the outcome in c.result. An error ends the whole
-// check.
+// The method count verifies a record if it has signed changes, and counts the outcome in c.result. A record that fails
+// verification is only counted. An error is returned only if the trusted keys cannot be reloaded, and it ends the whole check.
 func (c *historyChecker) count(ctx context.Context, rec *record) error {
 	if !rec.hasSignedChanges() {
 		return nil

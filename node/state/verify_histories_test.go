@@ -56,7 +56,7 @@ func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 
 	update := fx.signOp(victim, registry.Update, 1, noUndo, victim.record())
 	first := fx.logBadSignature(update)
-	fx.wantHistories(t, wire.HistoryCheck{Verified: 2, Unchecked: 1}) // not yet published
+	fx.wantHistories(t, wire.HistoryCheck{Verified: 2, Unchecked: 1}) // the bad update is not published yet, so it has no proof
 
 	// The history stays unverifiable even after the update is undone.
 	victim.head = update.Name
@@ -74,7 +74,7 @@ func TestVerifyHistoriesFindsBadSignatures(t *testing.T) {
 	fx.logBadSignature(fx.signAcceptance(vault, customer.id, strand.Digest, true))
 	fx.publish()
 	fx.wantHistories(t, wire.HistoryCheck{Verified: 1, Unverifiable: 3, FirstBadEntry: first})
-	fx.checkIntegrity() // this check must still pass, or backups would stop
+	fx.checkIntegrity() // bad signatures must not fail the integrity check, or backups would stop
 
 	fx.mustAccept(vault, customer.id, strand.Digest)
 	fx.publish()

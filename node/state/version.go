@@ -23,12 +23,12 @@ const (
 	// versionWithZone adds log entries for the versions of the root zone, the signed list of all registries.
 	versionWithZone = 5
 
-	// versionWithFederation adds statements of foreign providers, moves between countries, and the change of operator.
+	// versionWithFederation adds acceptances by foreign providers, moves between countries, and replacing a registry's operator.
 	versionWithFederation = 6
 
 	// versionWithGrants adds two things to an organisation's record: a bound (max) on each declared use of data, and localhost
-	// addresses in test countries. It also changes two rules. First, undone operations do not count against quotas. Second, a
-	// provider's statement is imported with an arriving passport even if the signing key has been retired.
+	// addresses in test countries. It also changes two rules. Undone operations do not count against quotas. When a passport
+	// arrives from abroad, its providers' statements are imported even if their signing keys have been retired.
 	versionWithGrants = 7
 
 	// versionWithSignatures makes every node reject a committed command whose signature does not verify.
@@ -47,7 +47,8 @@ const (
 	ClusterVersionCommand CommandType = 5 // Bytes: the cluster version, 4 bytes big-endian
 	TickCommand           CommandType = 6 // triggers the scheduled work that is due (Bytes is empty)
 
-	// TimelineCommand begins a timeline. Its Bytes are the fork's log position and Raft index, 8 bytes each.
+	// TimelineCommand begins a timeline. Its Bytes are the log position and the Raft index at which the new timeline branches
+	// off, 8 bytes each.
 	TimelineCommand   CommandType = 7
 	SealCommand       CommandType = 8  // adds all earlier log entries to the Merkle trees (Bytes is empty)
 	CheckpointCommand CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
@@ -61,7 +62,7 @@ const (
 	SuccessionCommand        CommandType = 14 // Bytes: the compact JWS of a policy
 )
 
-// String returns the name of what the command carries.
+// String returns a name for the command's content, for use in messages.
 func (t CommandType) String() string {
 	if spec := specOf(t); spec != nil {
 		return spec.name
@@ -104,7 +105,7 @@ type addition struct {
 	clusterVersion uint32
 	name           string // for error messages, such as "record.uses[].max"
 
-	// The "in" function reports whether object, a registry.Signed, contains the addition.
+	// This function reports whether a signed object (a registry.Signed) contains the addition.
 	in func(object any) bool
 }
 
@@ -120,7 +121,7 @@ var additions = []addition{
 	{versionWithGrants, "localhost:PORT in record.domain or record.endpoints", inRecord((*registry.Record).OnLocalhost)},
 }
 
-// inRecord returns a function for the "in" field of an addition. That function applies the given predicate to the record that an
+// inRecord turns a predicate on records into a predicate on signed objects, for addition.in. The result tests the record that an
 // operation contains.
 func inRecord(has func(*registry.Record) bool) func(any) bool {
 	return func(o any) bool {

@@ -109,7 +109,6 @@ func (fx *fixture) anyAcceptance() string {
 	return fx.signAcceptance(o, fx.createPassport(d).id, d.Digest, true).Message().Compact()
 }
 
-// An object that uses a new feature is rejected until the cluster version that introduces the feature is reached.
 func TestFeatureIsRejectedBelowItsClusterVersion(t *testing.T) {
 	t.Parallel()
 

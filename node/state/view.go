@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file serves lookups: it turns the stored rows of a record (a person's passport, or an organisation) into a view. The owner
-// changes a record by signed operations, and each operation makes a new version. A lookup can ask for any version.
+// This file serves lookups: it turns the stored rows of a record into a view. Each operation makes a new version of the record,
+// and a lookup can ask for any version.
 
 // Record returns the current version of a record. It reads one row, and one more for each provider that is not cached. If a
 // change is committed meanwhile, the view may show only part of the change, and the view's Stamp is then out of date. The error's
@@ -52,8 +52,8 @@ func (s *Store) view(rec *record, stamp view.ChangeStamp) (*view.Record, error) 
 		ID: rec.id, Kind: l.Kind, Status: l.Status, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
 		Position: rec.Position, Stamp: stamp,
 	}
-	// Set v.To only if the last move did not end with an arrival in this registry. For a passport that has never moved, LastMove
-	// is zero, so v.To stays empty.
+	// v.To is the country that the passport is moving to or has moved to. It stays empty if the last move brought the passport
+	// here, or if the passport has never moved.
 	if move := l.LastMove(); move.Arrived == 0 {
 		v.To = move.To
 	}
@@ -93,9 +93,8 @@ func addOrganisation(v *view.Record, r reader, rec *record, row *operationRow) e
 		OrgStatus: st.Effective, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
 	}
 
-	// Skip the reads below if no use can be accredited: the organisation is not active, or its current version declares no uses.
-	// The second condition is tested only if row is the current version, because an older version says nothing about the current
-	// uses.
+	// Skip the reads below if no use can be accredited, because the organisation is not active or currently declares no uses. If
+	// row is an older version, it does not show the current uses, so only the first reason applies.
 	active := st.Effective == registry.OrgActive && rec.lineage.Status == registry.Active
 	noUses := row == rec.Op && len(op.Record.Uses) == 0
 	if !active || noUses {
@@ -158,8 +157,9 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*view.Record,
 	})
 }
 
-// RecordAtTime returns the version of the record that was current at registryTime. The view has the same limits as that of
-// RecordAtVersion. The error's kind is NotFound if there is no such record, or if registryTime is before its creation.
+// RecordAtTime returns the version of the record that was current at registryTime. As with RecordAtVersion, the acceptances,
+// endpoints and accreditation are the current ones, and deleted disclosures are missing. The error's kind is NotFound if there is
+// no such record, or if registryTime is before its creation.
 func (s *Store) RecordAtTime(id registry.ID, registryTime registry.Millis) (*view.Record, error) {
 	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
 		if registryTime < rec.lineage.Created {
@@ -233,7 +233,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.ChangeSt
 		VersionSeq: seq, VersionTime: row.Time, Undone: row.Undone,
 		Rotation: op.Record.Rotation, Keys: op.Record.Keys, RecordJSON: carrier.recordJSON(),
 	}
-	if carrier != row { // only a deactivation contains no record of its own
+	if carrier != row { // row contains no record, so it is a deactivation
 		v.Status = registry.Deactivated
 	}
 	if policy := s.Policy(); policy != nil {
@@ -261,9 +261,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp view.ChangeSt
 	return v, nil
 }
 
-// carrierOf returns the operation that contains the record's content as of the given operation. That is usually the given
-// operation itself. A deactivation contains no record, so carrierOf then returns the previous operation. The previous operation
-// always contains a record, because only an active record can be deactivated.
+// carrierOf returns the given operation if it contains a record. A deactivation contains none, so carrierOf then returns the
+// previous operation. That operation always contains a record, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil
@@ -275,7 +274,7 @@ func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) 
 	return operationAt(r, rec, op.Seq-1)
 }
 
-// versionAndNext returns the name of operation seq, and the name and time of the operation after it.
+// versionAndNext returns the ID of operation seq, and the ID and time of the next operation.
 func versionAndNext(r reader, rec *record, row *operationRow, seq uint64) (version, next registry.OpID, t registry.Millis,
 	err error) {
 	after, err := operationAt(r, rec, seq+1)

@@ -38,8 +38,7 @@ type writer struct {
 	// firstDue is a lower bound for the times of all scheduled tasks. It is noneDue if there is no task.
 	firstDue registry.Millis
 
-	// These fields record the changes since the last commit. A seal is a periodic log entry that updates the two Merkle trees. A
-	// checkpoint is the log's signed root.
+	// These fields record the changes since the last commit.
 	changed   []ref         // records whose version counters the commit must increment
 	records   []recordWrite // writes to record rows, for updating the record counts
 	policies  bool          // the policy has changed
@@ -282,6 +281,6 @@ func (w *writer) reset() {
 // mustCommit reports whether the writes so far must be committed before the next Raft entry is applied.
 func (w *writer) mustCommit() bool {
 	// A seal reads the trees from Pebble, so the previous seal's changes must be committed first. A new checkpoint must be
-	// committed first too, because a seal discards the map versions of all older checkpoints.
+	// committed first too, because the next seal discards the versions of the map that older checkpoints need.
 	return w.size > w.limit || w.trees != nil || w.published
 }

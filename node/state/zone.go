@@ -18,7 +18,7 @@ type zoneRow struct {
 	_        struct{} `cbor:",toarray"`
 	Text     string   // the text of a registry.ZoneVersion
 	Position uint64   // the position of the zone's log entry
-	Before   [32]byte // hash chain of the zone's entries before this one
+	Before   [32]byte // hash chain over all earlier root zone entries
 	After    [32]byte // hash chain including this entry
 }
 

@@ -49,7 +49,7 @@ func TestOnlyNewerRootZoneIsAppendedToLog(t *testing.T) {
 			t.Fatalf("%s: ZoneProposal returned %v and Apply %v, want logged: %t", c.zone.Text(), refusal, result.Err, c.logged)
 		}
 
-		// The checkpoint predates this proposal, so it proves the zone that was logged before.
+		// The checkpoint predates this proposal, so its bundle proves the previously logged version of the root zone.
 		b, err := fx.store.Log().BuildSubjectBundle(t.Context(), merkle.ZoneKey())
 		must(t, err)
 		trust, err := proof.ParseTrust([]byte("quorum none\nlog " + fx.store.Log().CurrentPublication().Key))

@@ -186,15 +186,16 @@ func falseEvidence() (r *rogue.Registry, files [][]byte) {
 	return r, append(files, whole, whole[:len(whole)-merkle.LeafSize], ruleEvidence(unsigned), ruleEvidence(otherLeaves))
 }
 
-// No mutation of false evidence may prove misbehaviour by an honest registry. The fuzzer replaces a range of the file with the
-// bytes in fragment.
+// Check must never find an honest registry guilty, however the false evidence is mutated. The fuzzer replaces a range of the
+// evidence file with the bytes in fragment.
 func FuzzCheckRefusesFalseEvidence(f *testing.F) {
 	r, files := falseEvidence()
 	for i := range files {
 		f.Add(uint8(i), uint16(0), uint8(0), []byte{})
 	}
 
-	// Fuzz an edit rather than a whole file, because each fuzz process has its own keys.
+	// Fuzz an edit rather than a whole file. Each fuzz process has its own keys, so its signatures do not verify in another
+	// process.
 	f.Fuzz(func(t *testing.T, which uint8, at uint16, cut uint8, fragment []byte) {
 		file := files[int(which)%len(files)]
 		i := int(at) % len(file)

@@ -92,7 +92,7 @@ func (c *Checker) addPolicy(l merkle.Leaf) {
 }
 
 // Policies returns the policies that another Checker needs in order to reach the same results as c. Pass them to that Checker's
-// Learn method. The result "complete" is false if c does not know the log's newest policy.
+// Learn method. The second result is false if c lacks the contents of the log's newest policy.
 func (c *Checker) Policies() (_ []proof.Entry, complete bool) {
 	return c.policy, c.learned == len(c.at.Policies)
 }

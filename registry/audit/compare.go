@@ -56,8 +56,8 @@ func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Misbeh
 }
 
 // CompareSeals returns a *MisbehaviourError if two seals cannot belong to the same history, judging by their timeline numbers,
-// sizes and times. It needs no tiles, so it works even if a dishonest log withholds them. Any other error means that no single
-// log in the trust file has signed both seals. A nil result does not prove consistency: use Compare for that.
+// sizes and times. It needs no tiles, so it works even if a dishonest log withholds them. Any other error means that the two
+// seals are not both signed by the same log in the trust file. A nil result does not prove consistency: use Compare for that.
 func CompareSeals(trust *proof.Trust, first, second proof.Sealed) error {
 	a, err := first.Open(trust)
 	if err != nil {

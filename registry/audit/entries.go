@@ -76,7 +76,8 @@ func (c *Checker) checkRecordLeaf(l merkle.Leaf, o merkle.Opening, n *SubjectSta
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && orgStatus == merkle.OrgRevoked:
 		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
-		// An organisation's statuses are numbered separately from its operations.
+		// An organisation's statuses are numbered separately from its operations, so the expected seq is the number of its leaves
+		// minus the number of its operations.
 		return checkSeq(l, o.Count-uint64(n.next))
 	case t == merkle.TypeErase && orgStatus != 0:
 		return errors.New("the log entry erases an organisation, but only passports can be erased")

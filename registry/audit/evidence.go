@@ -19,7 +19,7 @@ import (
 // Claim is a kind of misbehaviour. The package comment describes each.
 type Claim string
 
-// The claims.
+// The kinds of misbehaviour that evidence can prove.
 const (
 	Fork    Claim = "fork"
 	Shrink  Claim = "shrink"
@@ -32,7 +32,7 @@ const (
 // accepts it.
 type Evidence struct {
 	Claim       Claim          `json:"claim"`
-	Checkpoints []string       `json:"checkpoints,omitempty"` // the smaller first
+	Checkpoints []string       `json:"checkpoints,omitempty"` // signed checkpoints, the one with the smaller size first
 	Seals       []proof.Sealed `json:"seals,omitempty"`
 	Prefix      proof.Prefix   `json:"prefix,omitzero"` // a prefix of the last checkpoint's log
 	Policies    []proof.Entry  `json:"policies,omitempty"`

@@ -10,9 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// VerifyStored verifies the stored trees. It rebuilds the Merkle log from the log entries and the map from the map's rows, and compares
-// both with what is stored. If the log ends in a seal, the map's root must also match the root in that seal. Last, VerifyStored verifies
-// the links, which are intermediate hashes stored to speed up proofs.
+// VerifyStored rebuilds the Merkle log from the log entries and the map from the map's rows, and compares both with what is
+// stored. If the log ends in a seal, the map's root must also match the root in that seal. Last, VerifyStored verifies the links,
+// which are intermediate hashes stored to speed up proofs.
 //
 // The readLeaves function must return at least one leaf, beginning at the given position. The contents of r must not change
 // during the call.
@@ -83,8 +83,8 @@ func (s cancelableRows) Next() (merkle.Key, merkle.Row, error) {
 	return s.rows.Next()
 }
 
-// checkMap rebuilds the map from its rows, and compares the root with that of t.Map. The argument "last" is the log's last leaf.
-// If that leaf is a seal, the root must match the seal too.
+// checkMap rebuilds the map from its rows, and compares the root with that of t.Map. If the log's last leaf is a seal, the root
+// must also match the one in that seal.
 func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) error {
 	rows, err := openRows(r)
 	if err != nil {

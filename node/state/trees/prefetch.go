@@ -14,8 +14,7 @@ import (
 // a block from each Pebble level, which means waiting for the disk if the state is larger than memory. Each bucket is therefore
 // read only once, and buckets are read in parallel.
 
-// The function prefetch divides the buckets among up to maxReaders goroutines, with at least minBucketsPerReader buckets for
-// each.
+// These constants limit how many goroutines prefetch starts. Each one reads at least minBucketsPerReader buckets.
 const (
 	maxReaders          = 32
 	minBucketsPerReader = 32
@@ -76,7 +75,7 @@ func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
 			key, row, err = rows.Next()
 		}
 		if err != nil {
-			_ = rows.close() // rows.close would return the same error
+			_ = rows.close() // ignore the result, which is the same error as err
 			return nil, err
 		}
 	}

@@ -53,8 +53,8 @@ func (t Trees) PublishedMap(r pebble.Reader, unpublishedLeaves []merkle.Leaf) (m
 	return t.Map.Update(t.PublishedSize, changes, rows, nil)
 }
 
-// linkSize is the size of a link. A link is a row with two parts: one leaf of a strand, and the hash chain over the strand's
-// earlier leaves. The chain comes first.
+// linkSize is the size of a link. A link is a row that is stored for one leaf of a strand. It holds the hash chain over the
+// strand's earlier leaves, followed by the leaf itself.
 //
 // A proof of a strand's last statement needs the chain over all earlier statements. Without links, each proof would have to read
 // all those statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
@@ -64,8 +64,8 @@ func linkKey(subject merkle.Key, before uint64) []byte {
 	return binary.BigEndian.AppendUint64(append([]byte{local, spaceLink}, subject[:]...), before)
 }
 
-// saveLink stores the link for leaf l, if l is an acceptance or withdrawal and is not its strand's first leaf. The argument
-// "before" is the strand's opening without l.
+// saveLink stores the link for leaf l, given the strand's opening before l. Only acceptances and withdrawals get links, and a
+// strand's first leaf gets none.
 func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	if before.Count == 0 || l.Type() != merkle.TypeAccepted && l.Type() != merkle.TypeWithdrawn {
 		return nil
@@ -86,7 +86,6 @@ func StrandChainHash(r pebble.Reader, strand merkle.Key, leafCount uint64) (chai
 	return chain, closer.Close()
 }
 
-// checkLinks verifies every stored link with checkLink.
 func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 	it, err := r.NewIter(bounds(spaceLink))
 	if err != nil {

@@ -22,9 +22,9 @@ type Trees struct {
 	PublishedSize int64
 }
 
-// The constant local is the first byte of every key in this package. The state's other node-local keys begin with the same byte,
-// but only this package's keys have a capital letter as their second byte. Releases that predate the Merkle log leave all
-// node-local rows out of the state hash, so those releases can still run on a state that has this package's rows.
+// The constant local is the first byte of every key in this package. It marks rows that the state hash ignores, so releases that
+// predate the Merkle log can still run on a state that has these rows. Package state uses the same first byte, but only this
+// package's keys have a capital letter as their second byte.
 const local = 'l'
 
 // The second byte of a key identifies the kind of row.
@@ -41,7 +41,8 @@ const headSize = 8 + 32 + 32
 
 var keyHead = []byte{local, spaceHead}
 
-// Load reads the stored trees, and verifies them against the head row. It reads about one short row per ten subjects.
+// Load reads the stored trees, and verifies them against the head row. It reads one hash per bucket, and a bucket has about ten
+// subjects.
 func Load(r pebble.Reader) (Trees, error) {
 	value, closer, err := r.Get(keyHead)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -86,8 +87,8 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// AppendLeaves returns t with the given leaves appended, and adds the changed rows to the batch. The reader r must contain the rows of t, so
-// commit each call's batch before the next call. A seal among the leaves extends the log, but does not change the map.
+// AppendLeaves returns t with the given leaves appended, and adds the changed rows to the batch. The rows of t are read from r,
+// so commit the batch before the next call. A seal among the leaves extends the log, but does not change the map.
 func (t Trees) AppendLeaves(r pebble.Reader, batch *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, batch, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
@@ -115,7 +116,7 @@ func (t Trees) AppendAndSeal(r pebble.Reader, b *pebble.Batch, leaves []merkle.L
 	return next, seal, next.save(b)
 }
 
-// add updates the map and appends leaves to the log. The new map is valid from the log size given in "size" onwards.
+// add updates the map and appends leaves to the log. The new version of the map takes effect at the given log size.
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
 	bySubject := sortedBySubject(leaves)
 	rows, err := prefetch(r, t.Map, bySubject)
