@@ -63,10 +63,10 @@ func TestUnreadableObjectionsFileIsNotOverwritten(t *testing.T) {
 	}
 }
 
-// Merging two states of one objection keeps the later one, in either order of the arguments.
+// Given two versions of the same objection, merge keeps the later one, whatever the order of the arguments.
 func TestMergeReturnsNewerVersionOfObjection(t *testing.T) {
 	t.Parallel()
-	// The states of one objection, from the earliest to the latest.
+	// These are successive versions of one objection, from the earliest to the latest.
 	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Generation: 1}, {Generation: 1, Overruled: true}}
 	for i, a := range steps {
 		for j, b := range steps {

@@ -21,9 +21,9 @@ type CosigningRound struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
 	began      time.Time
-	awaited    map[string]bool // witnesses that have not responded yet, and were fast enough last time (see stragglerWait)
-	// The map "working" holds how long the second quorum waits for each witness to respond. The timeout is measured from the
-	// round's start, and is 0 for a witness that is down.
+	awaited    map[string]bool // witnesses that have not responded yet, and whose previous response came within stragglerWait
+	// The map "working" holds a timeout for each witness that has yet to cosign. The timeout limits the wait for the second
+	// quorum. It is measured from the round's start, and is 0 for a witness that is down.
 	working map[string]time.Duration
 	answers chan cosignature
 }
@@ -32,8 +32,8 @@ type CosigningRound struct {
 // cosignature's time differs from the checkpoint's time by more than proof.MaxSkew, the cosignature is included but does not
 // count. Call AwaitCosignatures only once.
 //
-// The call waits for the first quorum until ctx is done. It waits for the second quorum only while working witnesses can complete
-// that quorum. An outage in the second quorum therefore does not delay clients that need only the first.
+// The call waits for the first quorum until ctx is done. It waits for the second quorum only while enough witnesses are working
+// to complete that quorum. An outage in the second quorum therefore does not delay clients that need only the first.
 func (r *CosigningRound) AwaitCosignatures(ctx context.Context) (cosignedCheckpoint string, signers map[string]bool) {
 	cosignedCheckpoint = r.checkpoint.Note
 	signers = map[string]bool{}

@@ -6,7 +6,7 @@
 // its root hash with a majority of the nodes (node/cluster).
 //
 // If a node's whole disk is rolled back, the guard file is rolled back with it. A new leader therefore first asks the witnesses
-// what they have seen. The witnesses are independent servers. The leader then has them cosign each checkpoint. [WitnessClient]
+// what they have seen. Witnesses are independent servers, which the leader also asks to cosign each checkpoint. [WitnessClient]
 // sends these requests, and [ObjectionStore] stores the witnesses' reports of a conflicting log.
 package logsigner
 

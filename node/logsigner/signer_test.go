@@ -31,7 +31,6 @@ func (fakeLog) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Hash, error) 
 	return nil, errors.ErrUnsupported
 }
 
-// countingSigner is a key that counts its signatures.
 type countingSigner struct {
 	jws.Signer
 	signatures int

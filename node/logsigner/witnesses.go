@@ -55,12 +55,12 @@ type WitnessClient struct {
 	work      sync.WaitGroup
 	endRound  func() // stops the retries for the previous checkpoint
 
-	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint that a witness presented, and that this log lacked
+	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint that a witness had, and that was missing from this node's log
 
 	mu         sync.Mutex
 	objections []Objection
 	failures   map[string]error  // by witness name: the result of the last request
-	cosigned   map[string]string // by witness key: the origin that the witness has cosigned since it last objected
+	cosigned   map[string]string // by witness key: the origin of the log that the witness last cosigned; cleared if it objects
 }
 
 // witnessState is this node's record of one witness.
@@ -70,9 +70,9 @@ type witnessState struct {
 	pauseEnd            atomic.Pointer[time.Time] // end of the witness's Retry-After pause
 
 	lock chan struct{} // held during requests to the witness; guards the fields below
-	size int64         // the size that the witness has cosigned (a wrong value costs one extra request)
-	// The flag "ours" is true if this node obtained the cosignature for that size. The witness is then known to follow this log's
-	// history.
+	size int64         // the log size that the witness last cosigned (a wrong value costs one extra request)
+	// The flag "ours" is true if the witness cosigned that size at this node's request. The witness is then known to have seen
+	// the same history as this node.
 	ours   bool
 	failed bool // the last request failed, and the operator was notified
 }
@@ -104,8 +104,8 @@ func isHTTPURL(address string) bool {
 	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. The transport can be nil. Any goroutine may call
-// notifyOperator.
+// NewWitnessClient returns a client for the witnesses in trust. It does no I/O. The transport can be nil. notifyOperator must be
+// safe for concurrent use.
 func NewWitnessClient(trust *proof.Trust, transport http.RoundTripper, notifyOperator func(string)) *WitnessClient {
 	if transport == nil {
 		standard := client.NewTransport()
@@ -222,8 +222,8 @@ func (ws *WitnessClient) cosignWithRetries(ctx, round context.Context, w proof.W
 	}
 }
 
-// cosign asks one witness to cosign c. If the witness reports a different old size than expected, cosign retries once with
-// that size.
+// cosign asks one witness to cosign c. If the witness replies that its last cosigned checkpoint has a different size than the
+// request assumed, cosign retries once with the witness's size.
 func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log StoredLog) (s cosignature, err error) {
 	ctx, cancel := context.WithTimeout(ctx, QuorumTimeout)
 	defer cancel()
@@ -280,15 +280,15 @@ func (ws *WitnessClient) cosign(ctx context.Context, w proof.Witness, c proof.Ch
 	return s, nil
 }
 
-// The method contradicts reports whether a witness has seen a different history, and for that reason refused to advance from the
-// old size to checkpoint c.
+// The method contradicts reports whether a witness refused to cosign c because it has seen a different history of the log. The
+// parameter "old" is the old size that the refused request gave.
 func (ws *WitnessClient) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log StoredLog, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
 		return int64(size) > c.Size // the witness has cosigned more entries than this log has
 	}
 
-	// The witness is at the old size. Its refusal can be an objection only if it rejected the proof or the root hash.
+	// The witness did not dispute the old size. Its refusal can be an objection only if it rejected the proof or the root hash.
 	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
 		return false
 	}

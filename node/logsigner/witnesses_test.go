@@ -44,7 +44,7 @@ func TestOnlyValidCosignatureIsAccepted(t *testing.T) {
 	for answer, want := range map[string]string{
 		// Repeated lines and those of other signers are dropped.
 		good + good + "— other AAAAAAAA\n": good,
-		// These are rejected: two signatures of other texts, an oversized response, and an empty response.
+		// The client rejects two signatures of other texts, an oversized response, and an empty response.
 		rogue.Must(c.Cosign("other."+v.Note, v.Time)):    "",
 		"\n" + rogue.Must(c.Cosign(v.Note+"\n", v.Time)): "",
 		strings.Repeat(good, 2000):                       "",
@@ -151,8 +151,8 @@ func (logWithEmptyProofs) ProveConsistency(int64, proof.Checkpoint) ([]merkle.Ha
 	return nil, nil
 }
 
-// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far". Either witness is a quorum. If the first
-// callback returns a response, the witness "far" sends that response instead of cosigning.
+// withTwoWitnesses runs a test on a fake clock with two witnesses, "near" and "far". Either witness is a quorum. If the callback
+// "far" returns a response, that witness sends the response instead of cosigning.
 func withTwoWitnesses(t *testing.T, far func() *http.Response, test func(*testing.T, func() (cosigned string))) {
 	synctest.Test(t, func(t *testing.T) {
 		key, logKey := testkit.Key(), testkit.Key()
@@ -257,7 +257,6 @@ type unreadableLog struct{ logWithEmptyProofs }
 
 func (unreadableLog) CheckRoot(int64, merkle.Hash) error { return io.ErrUnexpectedEOF }
 
-// A failure to read the node's own log must not be mistaken for a disagreement with the witness.
 func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
@@ -290,7 +289,7 @@ func TestLocalReadErrorIsNotMistakenForWitnessConflict(t *testing.T) {
 		t.Errorf("Consult after the disk recovered: got %v and %v, want nil and no objection", err, ws.Objections())
 	}
 
-	// In contrast, a readable log that lacks the witness's root gives an objection.
+	// In contrast, if the log is readable and lacks the witness's root hash, an objection is recorded.
 	q.Log = fakeLog{}
 	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
 		t.Errorf("another root: got %v and %v, want an error and one proved objection", err, ws.Objections())

@@ -67,8 +67,8 @@ func (m *Mesh) serveConn(l *link) {
 	}
 
 	config := m.identity.Load().tlsConfig()
-	// This hook only records that the ClientHello has arrived. The mesh needs that when it chooses a connection to evict, to tell
-	// connections that have started a handshake from idle ones.
+	// This hook only records that the ClientHello has arrived. When the mesh must evict a connection, it can then tell idle
+	// connections from those that have started a handshake.
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -80,7 +80,7 @@ func (m *Mesh) serveConn(l *link) {
 	if err != nil {
 		// Close the TCP connection directly. Closing the TLS connection could block until the peer reads the last bytes.
 		l.Close()
-		if !errors.Is(err, net.ErrClosed) { // after ErrClosed, this node has already logged why it closed the connection
+		if !errors.Is(err, net.ErrClosed) { // ErrClosed means that this node closed the connection, and has logged why
 			m.logRefusal(l.RemoteAddr(), name, err)
 		}
 		return

@@ -128,7 +128,6 @@ func (l *logBuffer) String() string {
 
 func (l *logBuffer) logger() *slog.Logger { return slog.New(slog.NewTextHandler(l, nil)) }
 
-// connsOfKind returns the number of open connections of one kind.
 func (m *Mesh) connsOfKind(k kind) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -160,7 +159,7 @@ func expectClosed(t *testing.T, conn net.Conn) {
 	}
 }
 
-// expectErrorWith requires an error whose text contains all parts.
+// expectErrorWith fails the test unless the text of err contains all the given strings.
 func expectErrorWith(t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if err == nil {

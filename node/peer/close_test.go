@@ -46,7 +46,6 @@ func TestClosedMeshLeavesNoGoroutines(t *testing.T) {
 			return m1.connsOfKind(kindRaft) == 1 && m1.connsOfKind(kindCalls) == 1 && m1.connsOfKind(kindNew) == 1
 		})
 
-		// Closing twice is harmless.
 		for _, m := range []*Mesh{m1, m2} {
 			if err := m.Close(); err != nil {
 				t.Error(err)

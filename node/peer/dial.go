@@ -50,8 +50,8 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 	}
 
 	// Record the peer's address before the handshake. A node reserves handshake slots for its members' addresses, so that a flood
-	// of unauthenticated connections cannot lock members out. If both nodes are flooded, every handshake can fail until an
-	// address is recorded, so the recording must not depend on a successful handshake.
+	// of unauthenticated connections cannot lock members out. If the address were recorded only after a successful handshake, two
+	// nodes that are both flooded might never complete one.
 	m.noteMember(l, name)
 
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
@@ -152,7 +152,7 @@ func decodeRefusal(reason string) error {
 func (m *Mesh) RoundTripper(addressOfNode func(name string) (hostport string, ok bool)) http.RoundTripper {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, hostport string) (net.Conn, error) {
-			name, _, err := net.SplitHostPort(hostport) // net/http has added a default port to the name
+			name, _, err := net.SplitHostPort(hostport) // hostport is the node's name, to which net/http has added a default port
 			if err != nil {
 				return nil, err
 			}

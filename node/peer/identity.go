@@ -124,7 +124,7 @@ func (id *identity) tlsConfig() *tls.Config {
 // loadFirstIdentity loads the certificate files at startup. It waits briefly if they are being renewed.
 func (m *Mesh) loadFirstIdentity() error {
 	load := func() error {
-		m.seen = pemfile.ChangeDetector{} // forget the rejected files, or ReloadCertificates would not report their error again
+		m.seen = pemfile.ChangeDetector{} // otherwise a retry with unchanged, invalid files would return no error
 		_, err := m.ReloadCertificates()
 		return err
 	}
@@ -134,9 +134,9 @@ func (m *Mesh) loadFirstIdentity() error {
 // ReloadCertificates reads the certificate, key and CA files. If any has changed, it returns true, and new connections use the
 // new files.
 //
-// If Open would reject the new files, ReloadCertificates returns an error and keeps using the old ones. It repeats the error only
-// after the files have changed again. While a file cannot be read, each call returns an error. If rejected files become valid
-// later, for example because a validity period begins, ReloadCertificates accepts them then.
+// If the new files are invalid, ReloadCertificates keeps using the old ones, and returns an error once for each change of the
+// files. If a file cannot be read, every call returns an error. If rejected files become valid later, for example because a
+// validity period begins, ReloadCertificates accepts them then.
 //
 // ReloadCertificates also closes a connection if the peer's certificate has expired, or if that certificate's CA was removed.
 // Call it every few seconds, so that such connections are closed promptly. Safe for concurrent use.

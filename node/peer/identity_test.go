@@ -216,7 +216,7 @@ func TestMeshCanSwitchCAWithoutRestart(t *testing.T) {
 		ping(t, probe)
 		ping(t, old)
 
-		// From here on, n1 trusts only the new CA. n2 still has a certificate of the old CA, so n1 refuses it.
+		// From here on, n1 trusts only the new CA. n2 still has a certificate from the old CA, so n1 refuses it.
 		replaceFile(t, ca.path("ca"), newCA)
 		if changed, err := m1.ReloadCertificates(); !changed || err != nil {
 			t.Fatalf("Reload with only the new CA: got %v, %v, want true, nil", changed, err)

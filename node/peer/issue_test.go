@@ -8,7 +8,6 @@ import (
 	"time"
 )
 
-// A CA can be saved and loaded, issues node certificates that verify, and recognises its own certificates.
 func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
@@ -79,7 +78,7 @@ func TestAuthorityIssuesAndRecognisesNodeCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// In a file with two CA certificates, the key selects the matching one, in either order.
+	// If a file holds two CA certificates, in either order, LoadCertificateAuthority picks the one that matches the key.
 	for _, bundle := range []string{string(nextCert) + string(certPEM), string(certPEM) + string(nextCert)} {
 		if loaded, err := LoadCertificateAuthority([]byte(bundle), nextKey); err != nil || !loaded.cert.Equal(next.cert) {
 			t.Errorf("LoadAuthority from a bundle of two: got %v, want the authority that matches the key", err)

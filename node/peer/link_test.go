@@ -152,7 +152,8 @@ func serveCalls(t *testing.T, m *Mesh) *http.Server {
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/wait" {
 				<-r.Context().Done()
-				// Abort, because a normal response could still reach the caller before the connection ends.
+				// Abort the handler. If it returned normally, its empty response could reach the caller before the connection
+				// closes.
 				panic(http.ErrAbortHandler)
 			}
 			fmt.Fprintf(w, "%s hears %s by %s", m.config.Name, r.Context().Value(peerKey{}), r.Proto)
@@ -272,7 +273,6 @@ func TestAcceptedConnectionOutlivesListener(t *testing.T) {
 	})
 }
 
-// RemoteNodeName returns the peer's name only for a Mesh connection.
 func TestRemoteNodeNameIsEmptyForNonMeshConnection(t *testing.T) {
 	t.Parallel()
 	a, b := net.Pipe()

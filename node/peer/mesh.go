@@ -50,7 +50,7 @@ type Mesh struct {
 	layers  map[kind]*layer // the open layers
 	opened  chan struct{}   // closed and replaced when a layer is opened
 
-	unlinked map[string]time.Time // when each member's connection last closed; guarded by mu
+	unlinked map[string]time.Time // by member name: when a connection from that member last closed; guarded by mu
 }
 
 // kind is the purpose of a connection. For an authenticated incoming connection, the value is the first byte that the dialler
@@ -162,8 +162,8 @@ func (m *Mesh) OpenRaftStreamLayer() raft.StreamLayer { return raftLayer{m.openL
 // OpenRPCListener returns a listener for the http.Server that serves other nodes' calls, which use HTTP/1.1. Each connection is a
 // *tls.Conn that has completed its handshake.
 //
-// Closing the listener does not close accepted connections, because the server may still be responding on them. Like
-// Mesh.OpenRaftStreamLayer, It may be called again.
+// Closing the listener does not close accepted connections, because the server may still be responding on them. OpenRPCListener
+// may be called again, and then closes the previous listener.
 func (m *Mesh) OpenRPCListener() net.Listener { return m.openLayer(kindCalls) }
 
 // RemoteNodeName returns the name of the node at the other end of an accepted connection, from its verified

@@ -60,7 +60,6 @@ func (s *pendingConns) add(l *link) (evicted *link) {
 		s.from[SubnetOf(addr)] = from
 	}
 
-	// The link points to the shared size counters of its three groups, from the widest to the narrowest.
 	l.groups = [3]*int{topGroup, &from.all, &from.idle}
 	for _, size := range l.groups {
 		*size++
@@ -97,7 +96,7 @@ func (s *pendingConns) startedHandshake(l *link) {
 	}
 }
 
-// remove unregisters a connection that is closed or authenticated. It does nothing if the connection is not registered.
+// remove unregisters a connection once it has closed or authenticated. It does nothing if the connection is not registered.
 func (s *pendingConns) remove(l *link) {
 	i := slices.Index(s.waiting, l)
 	if i < 0 {

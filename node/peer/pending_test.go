@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
-// The helper flood keeps count idle connections to addr open until the test ends. It uses the given source addresses round-robin,
-// and replaces each connection that is closed.
+// The helper flood keeps the given number of idle connections to addr open until the test ends. It uses the given source
+// addresses round-robin, and replaces each connection that is closed.
 func flood(t *testing.T, addr string, count int, from ...string) {
 	t.Helper()
 	ctx, end := context.WithCancel(context.Background())

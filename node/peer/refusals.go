@@ -42,8 +42,9 @@ func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	}
 }
 
-// outsiderGrace is how long the rejected calls of a non-member with a valid certificate are logged at INFO. Later ones are
-// warnings. Such calls are normal from a new node that has not joined yet, and from a removed node that is still running.
+// outsiderGrace is how long a non-member with a valid certificate can keep calling before its rejections are logged as warnings.
+// Until then, they are logged at INFO, because such calls are normal from a new node that has not joined yet, and from a removed
+// node that is still running.
 const outsiderGrace = 10 * time.Minute
 
 // routineRefusal marks a rejection that is logged at INFO: a non-member's call within outsiderGrace, or a peer that hung up.
@@ -51,9 +52,9 @@ type routineRefusal struct{ error }
 
 func (r routineRefusal) Unwrap() error { return r.error }
 
-// refuseOutsider returns the error for a node that has a valid certificate but is not a member. A rejected Raft connection is a
-// routineRefusal only if the node was just removed, because a removed node keeps starting elections until it learns of its
-// removal.
+// refuseOutsider returns the error for a node that has a valid certificate but is not a member. Within outsiderGrace, the error
+// for an RPC connection is a routineRefusal. The error for a Raft connection is routine only if the node was just removed,
+// because a removed node keeps starting elections until it learns of its removal.
 func (m *Mesh) refuseOutsider(name string, k kind) error {
 	wasMember := m.wasLinked(name)
 	advice := "if it is new, run dcann cluster join " + name + "=HOST:PORT on a member"

@@ -294,7 +294,6 @@ func TestDialErrorIncludesAddressAndCause(t *testing.T) {
 	})
 }
 
-// A wildcard certificate is not accepted as a node's certificate.
 func TestWildcardCertificateIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -386,7 +385,6 @@ func TestOldestUnauthenticatedConnectionIsClosedAtLimit(t *testing.T) {
 	})
 }
 
-// A connection is closed if no server calls Accept for it.
 func TestUnacceptedConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

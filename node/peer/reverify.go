@@ -9,7 +9,7 @@ import (
 // This file re-verifies the certificates of open connections. TLS checks a certificate only during the handshake, so a connection
 // would otherwise outlive the expiry of its certificate, or the removal of its CA.
 
-// peerCert is the certificate chain that a peer presented, and the usage that it must allow: server or client
+// peerCert holds the certificate chain that a peer presented, and the key usage that the chain must allow: server or client
 // authentication.
 type peerCert struct {
 	chain []*x509.Certificate

@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 )
 
-// Rotating the CA must close the connections that were made with a stolen key, because an open connection needs no new handshake.
-// The rotation follows the operator's guide: all nodes add a second trusted CA, get certificates from it, and then stop trusting
-// the first CA.
+// Rotating the CA must close the connections that were made with a stolen key. TLS alone would leave them open, because it checks
+// certificates only during the handshake. The rotation follows the operator's guide: all nodes add a second trusted CA, get
+// certificates from it, and then stop trusting the first CA.
 func TestCARotationDisconnectsPeersWithOldCertificates(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -122,8 +122,6 @@ type endlessReader struct{}
 
 func (endlessReader) Read(b []byte) (int, error) { return len(b), nil }
 
-// A connection is closed when the peer's certificate expires. TLS checks the certificate only at the handshake, so the
-// connection would otherwise outlive it.
 func TestConnectionClosesWhenCertificateExpires(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

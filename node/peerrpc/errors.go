@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// DefaultRetryDelay is the default delay that a caller is told to wait before a retry. It is longer than an election takes with the
-// default settings.
+// DefaultRetryDelay is how long a caller is told to wait before it retries. It is longer than an election takes with the default
+// settings.
 const DefaultRetryDelay = time.Second
 
 // Unavailablef returns an error of kind registry.Unavailable, which tells the caller to retry after DefaultRetryDelay.

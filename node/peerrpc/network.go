@@ -92,8 +92,7 @@ type AddressProber interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }
 
-// IsValidNodeName reports whether a node name is valid: 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at
-// each end.
+// IsValidNodeName reports whether name has 1 to 63 characters from a-z, 0-9, '.' and '-', with a letter or digit at each end.
 func IsValidNodeName(name string) bool { return namePattern.MatchString(name) }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
@@ -102,8 +101,8 @@ var namePattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$`)
 type NodeProfile struct {
 	// ConfiguredPeers is the value of the "node" setting that the node would read at its next start.
 	ConfiguredPeers []Peer `cbor:"1,keyasint,omitempty"`
-	// Settings holds the node's current values of the settings that are usually the same on all voters. The key is the setting's
-	// name.
+	// Settings maps setting names to the node's current values. It holds only the settings that are usually the same on all
+	// voters.
 	Settings map[string]string `cbor:"2,keyasint,omitempty"`
 	Warnings []string          `cbor:"3,keyasint,omitempty"` // from the node's own checks, such as the certificate check
 	Notes    []string          `cbor:"4,keyasint,omitempty"` // lesser problems, such as one witness's error

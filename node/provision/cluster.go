@@ -79,7 +79,7 @@ func (d *ClusterDir) IsFounder(nodeName string) bool {
 	return slices.ContainsFunc(d.founders, func(p peerrpc.Peer) bool { return p.Name == nodeName })
 }
 
-// DescribeSecretFiles returns a phrase for use in messages. The phrase lists the files that must never be copied to a node.
+// DescribeSecretFiles returns the names of the files that must never be copied to a node, as an English list for messages.
 func (d *ClusterDir) DescribeSecretFiles() string {
 	names := authorityKeyFile
 	if d.accreditation != nil {

@@ -16,8 +16,7 @@ import (
 // ProposalFile is the name of the file in a country's directory that holds the root zone's first proposal.
 const ProposalFile = "proposal.json"
 
-// A country's directory has these key files in addition to the cluster's keys and the servers' keys. An ordinary cluster
-// directory does not have them.
+// These key files are at the top of a country's directory. "dcann cluster init" can also create backupKey.
 const (
 	providerKey = "provider-key.pem"
 	backupKey   = "backup-key.txt"

@@ -39,8 +39,8 @@ func OpenCountryDir(deps Dependencies, dir string) (*CountryDir, error) {
 	return &CountryDir{env: deps, dir: dir, servers: servers, first: first}, nil
 }
 
-// PublishZone publishes the root zone that the first proposal describes. It signs with the first server's online key. It does
-// nothing if the zone is already published.
+// PublishZone publishes the root zone that the first proposal describes. It signs with the online key of the zone's keeper, which
+// runs on the first server. It does nothing if the zone is already published.
 func (c *CountryDir) PublishZone() error {
 	text, err := input.ReadJSONFile(filepath.Join(c.dir, ProposalFile), board.MaxProposalSize)
 	if err != nil {

@@ -22,7 +22,8 @@ var serverSettings string
 
 const (
 	settingsDir = "etc/dcann/"
-	// backupFlags is the file with the flags for the backup timers. Earlier releases kept the age public key in this file.
+	// backupFlags is the file that holds the command-line flags of scheduled backups. Earlier releases kept the age public key in
+	// it.
 	backupFlags = settingsDir + "backup.env"
 )
 

@@ -128,8 +128,8 @@ func (d *ClusterDir) readWitnesses(path string) ([]byte, error) {
 	return text, err
 }
 
-// inherit copies the existing members' shared settings for a new node. If all members use the same TLS certificate, it copies
-// that too. If the members disagree on a setting, the first member's value wins.
+// inherit copies the existing members' settings for a new node, except those that are specific to one node. If all members use
+// the same TLS certificate, it copies that too. If the members disagree on a setting, the first member's value wins.
 func (x *extras) inherit(env Dependencies, members []member) {
 	type source struct{ file, value string }
 	sources := map[string]source{}
@@ -174,8 +174,8 @@ func sameCertificate(a, b node.Config) bool {
 	return a.TLSCert == b.TLSCert || err == nil && bytes.Equal(one, other)
 }
 
-// The method take copies one of member m's settings, whose value is a file path. If the file is in the member's directory, the
-// new node gets a copy of the file. Any other path is kept as it is, and is expected to exist on each node's machine.
+// The method take copies from member m a setting whose value is a file path. If the file is in the member's directory, the new
+// node gets a copy of the file. Any other path is kept as it is, and is expected to exist on each node's machine.
 func (x *extras) take(m member, name, path string) {
 	if path == "" {
 		return

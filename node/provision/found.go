@@ -87,7 +87,7 @@ func (d *ClusterDir) addProductionDefaults(signedElsewhere bool) (err error) {
 	if _, set := settings["backup-recipients"]; set {
 		return nil
 	}
-	if signedElsewhere { // the registry may already have a backup key, and the operator might not keep a second key safe
+	if signedElsewhere { // the registry may already have a backup key, and the operator might lose a second one
 		return errtag.Usagef("--policy makes no backup key: add --set backup-recipients=age1… with the public key of yours, " +
 			"which age-keygen -y backup-key.txt prints")
 	}

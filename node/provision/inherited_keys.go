@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/internal/keyring"
 )
 
-// listedVoters returns the members that the 'node' setting lists. If no listed node has a directory, the setting is outdated, and
-// listedVoters returns all members.
+// listedVoters returns the members that the 'node' setting lists. If none of the listed nodes has a directory, the setting is
+// outdated, and listedVoters returns all members.
 func (d *ClusterDir) listedVoters() []member {
 	listed := slices.DeleteFunc(slices.Clone(d.members), func(m member) bool { return !d.IsFounder(m.Name) })
 	if len(listed) == 0 {
@@ -21,7 +21,7 @@ func (d *ClusterDir) listedVoters() []member {
 	return listed
 }
 
-// inheritedKeys returns the names of the key settings that the new nodes copy from the existing members.
+// inheritedKeys returns which of the settings checkpoint-key and backup-recipients the new nodes copy from the existing members.
 func (d *ClusterDir) inheritedKeys(added []Node, options NodeOptions) (settings []string) {
 	if slices.ContainsFunc(added, d.signs) {
 		settings = append(settings, "checkpoint-key")
@@ -37,8 +37,8 @@ func (d *ClusterDir) inheritedKeys(added []Node, options NodeOptions) (settings 
 	return settings
 }
 
-// checkInheritedKeys returns an error if the listed voters have different keys in any of the given settings. A different key in
-// an unlisted member is ignored, but causes a warning because the list of voters may be outdated.
+// checkInheritedKeys returns an error if the voters have different keys in any of the given settings. If a member that is not
+// listed as a voter has a different key, the function only warns, in case the list of voters is outdated.
 func checkInheritedKeys(env Dependencies, voters, members []member, settings []string) error {
 	for _, setting := range settings {
 		i := slices.IndexFunc(voters, func(m member) bool { return m.publicKeys(env, setting) != "" })

@@ -121,7 +121,7 @@ func checkPlan(nodes []Node) error {
 
 		for _, address := range []string{n.Address, n.HTTP} {
 			if strings.HasSuffix(address, ":0") {
-				continue // any free port
+				continue // port 0 picks any free port, so it cannot collide
 			}
 			key := n.collisionKey(address)
 			if other, ok := addresses[key]; ok {

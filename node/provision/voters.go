@@ -36,8 +36,8 @@ func RenderSettingsWithVoters(
 		return nil, false, nil
 	}
 
-	// If the node is dropped from the list, write the node-address setting, because the list may have been the only record of its
-	// address.
+	// If this node is dropped from the voter list, write the node-address setting, because the list may have been the only record
+	// of the node's address.
 	var lines []string
 	listed := addressIn(voters, before.Name) != ""
 	if own := before.AdvertisedAddress(); !listed && before.NodeAddress == "" && own != before.NodeListen {
@@ -81,9 +81,9 @@ func addressIn(nodes []peerrpc.Peer, name string) string {
 	return ""
 }
 
-// checkListed refuses to overwrite a voter list that may be newer than the leader's view of the members. That view can lag for
-// two reasons. First, when a voter moves, the leader keeps the old address until the leader restarts. Second, a voter that
-// returns with an empty disk starts as a nonvoter.
+// checkListed returns an error if the voter list in a settings file may be newer than the leader's view of the members. That view
+// can lag for two reasons. First, when a voter moves, the leader keeps the old address until the leader restarts. Second, a voter
+// that returns with an empty disk starts as a nonvoter.
 func checkListed(listed []peerrpc.Peer, members []wire.NodeStatus) error {
 	for _, member := range members {
 		i := slices.IndexFunc(listed, func(p peerrpc.Peer) bool { return p.Name == member.Name })

@@ -7,7 +7,6 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// "dcann cluster update-config" must not overwrite a node's voter list if that list may be newer than the leader's view.
 func TestUpdateConfigDoesNotOverwriteNewerVoterList(t *testing.T) {
 	// This is the voter list in the node's file. Each case gives the leader's view of the same member.
 	listed := []peerrpc.Peer{{Name: "n1", Address: "new:7500"}}

@@ -94,14 +94,14 @@ func (l *Log) AlignWithSnapshot(index, term uint64) error {
 	return l.measure()
 }
 
-// deleteTail deletes the entries in the range from..last, in batches from the end. The range's first entry is the one that
+// deleteTail deletes the entries in the given inclusive range, in batches from the end. The range's first entry is the one that
 // conflicts with the snapshot, and is deleted last. If the node crashes before that, the next start finds the conflict again and
 // finishes the deletion.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for last >= from {
-		batchStart := from + (last-from)/deleteBatch*deleteBatch // the start of the final batch
+		batchStart := from + (last-from)/deleteBatch*deleteBatch // the start of the highest remaining batch
 		if err := l.file.DeleteRange(batchStart, last); err != nil {
 			return err
 		}
@@ -110,7 +110,7 @@ func (l *Log) deleteTail(from, last uint64) error {
 	return nil
 }
 
-// deletePrefix deletes the entries in the range from..to, in batches. It skips gaps, which can span millions of indexes
+// deletePrefix deletes the entries in the given inclusive range, in batches. It skips gaps, which can span millions of indexes
 // after a snapshot was installed.
 func (l *Log) deletePrefix(from, to uint64) error {
 	l.mu.Lock()

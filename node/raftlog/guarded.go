@@ -48,7 +48,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 	// Installing a snapshot beyond the end of the log leaves a gap in the indexes. A missing entry in such a gap, or outside the
 	// log, is not corruption. Raft then sends a snapshot to the follower that needs the entry.
 	held, running := g.node.HeldByState()
-	outsideLog := err == raft.ErrLogNotFound // errors.Is is not used, because it would also match the error for a gap
+	outsideLog := err == raft.ErrLogNotFound // errors.Is would also match the wrapped error that a gap causes
 	coveredGap := errors.Is(err, raft.ErrLogNotFound) && index <= held
 	if outsideLog || coveredGap {
 		return raft.ErrLogNotFound
@@ -57,7 +57,7 @@ func (g *GuardedLog) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.stopNode(err, err) // later writes return the first argument; the second is the reason for stopping
+	g.stopNode(err, err) // later writes fail with err, which is also reported as the reason for stopping
 	runtime.Goexit()
 	return err
 }
@@ -69,9 +69,9 @@ func (g *GuardedLog) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raf
 // recovers from a full disk by itself. Any other disk error stops the node, because the file can no longer be trusted: if fsync
 // fails for a page, the next fsync does not retry that page.
 //
-// In one case a full disk stops the node too: while the node replaces conflicting entries with the leader's. Raft v1.7.3 first
-// deletes the old entries and then writes the new ones. If that write fails, Raft keeps its old last index. It then looks for the
-// deleted entries on every message, and rejects every message until the node restarts.
+// A full disk does stop the node if the node is replacing conflicting entries with the leader's. Raft v1.7.3 first deletes the
+// old entries and then writes the new ones. If that write fails, Raft keeps its old last index. It then looks for the deleted
+// entries on every message, and rejects every message until the node restarts.
 func (g *GuardedLog) StoreLogs(entries []*raft.Log) error {
 	err := g.store(entries)
 	g.lastStoreFailed = err != nil
@@ -139,8 +139,8 @@ func (g *GuardedLog) DeleteRange(firstIndex, lastIndex uint64) error {
 	return g.Log.DeleteRange(firstIndex, min(lastIndex, durable))
 }
 
-// checkNotCommitted stops the node and returns an error if a leader wants to overwrite a committed entry at the given index. The
-// node has applied such an entry, or is about to.
+// checkNotCommitted is called before a leader overwrites the log from the given index on. If the entry at that index is
+// committed, it stops the node and returns an error, because the node has applied that entry or is about to.
 func (g *GuardedLog) checkNotCommitted(from uint64) error {
 	applied := g.node.Committed()
 	if from > applied {

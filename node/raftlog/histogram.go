@@ -12,7 +12,7 @@ import (
 type DurationHistogram struct {
 	Count  uint64
 	Sum    time.Duration
-	Counts map[float64]uint64 // the cumulative count for each upper bound, which is in seconds
+	Counts map[float64]uint64 // maps each bucket's upper bound, in seconds, to its cumulative count
 }
 
 // newHistogram returns a histogram of seconds. It is not registered with Prometheus: the node exports the result of

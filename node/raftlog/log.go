@@ -300,8 +300,8 @@ func (l *Log) CountNewestEntriesThatFit(maxBytes int64) uint64 { return l.size.t
 // WriteLatencies returns the latencies of appends, including fsync.
 func (l *Log) WriteLatencies() DurationHistogram { return readHistogram(l.times) }
 
-// isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. If only fsync
-// reports the full disk, isFull returns false, because it is unknown which data were lost.
+// isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. If the error comes
+// from fsync, isFull returns false even for a full disk, because it is then unknown which data were lost.
 func isFull(err error) bool {
 	if p, ok := errors.AsType[*os.PathError](err); ok && p.Op == "write" {
 		return errors.Is(p, syscall.ENOSPC) || errors.Is(p, syscall.EDQUOT)

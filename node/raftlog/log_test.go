@@ -44,7 +44,7 @@ func newLog(t *testing.T, last, durable uint64) *GuardedLog {
 	return g
 }
 
-// The helper store writes the entries from..to, both included, with the given term.
+// The helper store writes the entries in the given inclusive range, with the given term.
 func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 	t.Helper()
 	if err := s.StoreLogs(entries(from, to, term)); err != nil {
@@ -59,7 +59,6 @@ func entries(from, to, term uint64) (logs []*raft.Log) {
 	return logs
 }
 
-// errFull is the error of a write to a full disk.
 var errFull = &os.PathError{Op: "write", Path: FileName, Err: syscall.ENOSPC}
 
 // lyingFile performs its first write, but reports it as failed.

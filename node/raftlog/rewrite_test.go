@@ -182,7 +182,6 @@ func TestRewriteDoesNotLoseConcurrentWrites(t *testing.T) {
 	s.mustHaveTerms(t, want)
 }
 
-// The log can be read while it is copied.
 func TestLogIsReadableDuringRewrite(t *testing.T) {
 	t.Parallel()
 	s := newLog(t, 300, 300)
@@ -198,7 +197,6 @@ func TestLogIsReadableDuringRewrite(t *testing.T) {
 	}
 }
 
-// CurrentStallDuration includes the time that a write waits for the log's lock.
 func TestStallDurationIncludesWaitForLock(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*GuardedLog) error{

@@ -51,8 +51,8 @@ func (s *sizeEstimate) start(first, last uint64, size int64) {
 }
 
 // boltCost is how many bytes an entry with n bytes of data takes in Bolt's file. When entries are written in ascending order,
-// Bolt splits a leaf at half a page, but keeps at least two entries in each leaf. A large leaf takes whole pages. Because pages
-// are only partly filled, small entries take up to three times their size.
+// Bolt splits a leaf at half a page, but keeps at least two entries in each leaf. The size of a leaf is rounded up to whole
+// pages. Because pages are only partly filled, small entries take up to three times their size.
 func boltCost(n int) int64 {
 	const (
 		page     = 4096 // bytes of a Bolt page

@@ -51,7 +51,6 @@ func TestSizeEstimateIsInitialisedFromFileSize(t *testing.T) {
 	}
 }
 
-// For small and large entries, the estimate is close to the space that Bolt really uses.
 func TestSizeEstimateMatchesBoltUsage(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{50, 700, 3000, 45_000} {

@@ -119,7 +119,7 @@ func (c *chronicle) operation(p *passport) state.Command {
 	return state.Command{Type: state.OperationCommand, Bytes: op.Bytes()}
 }
 
-// zone returns a root zone command, which only a checkpoint can prove.
+// The method zone returns a command that updates the root zone. A restore can verify such a command only through a checkpoint.
 func (c *chronicle) zone() state.Command {
 	c.zones++
 	version := registry.ZoneVersion{Root: registry.RoleVersion{Version: 1, SHA256: strings.Repeat("a", 64)}}
@@ -203,7 +203,7 @@ func (c *chronicle) restoreWith(key jws.PrivateKey, ends ...uint64) *restoreFixt
 
 var untilAdvice = regexp.MustCompile(`--until (\S+Z)`)
 
-// followUntil sets f.Until to the --until value that err advises, and reports whether err has such advice.
+// followUntil looks in err for advice to use --until. If it finds such advice, it sets f.Until to that time and returns true.
 func (f *restoreFixture) followUntil(t *testing.T, err error) bool {
 	advice := untilAdvice.FindStringSubmatch(fmt.Sprint(err))
 	if advice == nil {

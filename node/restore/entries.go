@@ -97,7 +97,8 @@ func (q *entryQueue) flush() error {
 	return nil
 }
 
-// applyGroup applies a batch of entries from one file. At the end of the file, it compares the state hash with the file header's.
+// applyGroup applies a batch of entries from one file. After the file's last entry, it checks the state hash against the hash in
+// the file's header.
 func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	if err := q.prepareTape(group); err != nil {
 		return diskError(err)
@@ -133,8 +134,8 @@ func (q *entryQueue) applyGroup(group []*fileEntry) error {
 	return diskError(q.tape.record(entries, results))
 }
 
-// prepareTape starts a tape (a recording of entries) before the first command that may have to be omitted, so that the state can
-// be rolled back. It discards a large tape once a checkpoint has proved every such command on that tape.
+// prepareTape starts a tape before the first command that may have to be omitted. A tape records the entries, so that the restore
+// can roll back and apply them again. A large tape is discarded once a checkpoint covers all such commands on it.
 func (q *entryQueue) prepareTape(group []*fileEntry) (err error) {
 	if q.tape != nil && q.tape.bytes > maxIdleTapeBytes && !q.evidence.hasUnproved() {
 		if err := q.dropTape(); err != nil {

@@ -9,8 +9,6 @@ import (
 	"github.com/dcann/dcann/node/state"
 )
 
-// This file verifies and reads one change file.
-
 // verify checks that a file is intact and matches its name.
 func (r *replayer) verify(in io.Reader, f backups.ChangeFile) (*verifiedFile, error) {
 	h, err := archive.ReadChangeFile(in, nil)
@@ -46,9 +44,8 @@ func (r *replayer) read(in io.Reader, file *verifiedFile) error {
 			return nil
 		}
 
-		// Compute an --until value that stops before this entry. Entry times are not monotonic: a preceding entry may have
-		// the same time or a later one. In that case, any --until value that excludes this entry also excludes the preceding
-		// entry.
+		// Compute an --until value that stops before this entry. Entry times are not monotonic, so an earlier entry may have the
+		// same time or a later one. The restore must then stop before that earlier entry too.
 		before := r.latest
 		if batch.Time <= r.latest {
 			before = max(r.latest-1, file.before)

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// honestChronicle returns a random history that also has writes between seals and their checkpoints.
+// honestChronicle returns a random history without forgeries. Some of its writes fall between a seal and that seal's checkpoint.
 func honestChronicle(t *testing.T, random *rand.Rand, clusterVersion uint32) *chronicle {
 	c := newChronicle(t, clusterVersion)
 	write := func() {

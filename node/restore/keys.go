@@ -16,8 +16,8 @@ import (
 // This file decides which checkpoint keys a restore trusts. Keys are compared without their log's origin, because a registry
 // keeps its key across a restore, although the origin changes.
 
-// A TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. The source must not trust the
-// contents of that state, because the state is not verified yet.
+// A TrustedKeySource returns the checkpoint keys that the operator trusts for the restored state. That state is not verified yet,
+// so the source must not trust its contents.
 type TrustedKeySource func(ctx context.Context, restored *state.Store) ([]ed25519.PublicKey, error)
 
 // KeySourceFromLogKeys returns a TrustedKeySource that filters the given note verifier keys, and keeps those for a log of the

@@ -12,8 +12,8 @@ import (
 )
 
 // checkBackupDir returns an error if backup-dir holds writes that are missing from the files chosen for the restore. A restore
-// never uses those writes implicitly, because each voter may have different files, and all voters must reach the same state. A
-// plan or a test restore loses nothing, so it gets only a warning.
+// never adds those writes by itself, because each voter may have different files, and all voters must reach the same state. For a
+// test restore or PrintPlan, which lose nothing, checkBackupDir only warns.
 //
 // The argument "given" describes how far the chosen files reach. The argument "listed" holds any files that the restore has
 // already considered.
@@ -52,7 +52,7 @@ func (r *Restore) checkBackupDir(ctx context.Context, given backups.Timeline, li
 // findLater returns the path and timeline of a stored file with writes that the chosen files lack. The path is "" if there is no
 // such file. The result "continues" is true if all such writes are in change files of the chosen timeline.
 func (r *Restore) findLater(given backups.Timeline, stored backups.Catalog) (later, timeline string, continues bool) {
-	// Compare by time if a file belongs to another timeline or is a stale backup, because its Raft indexes are not comparable.
+	// Raft indexes cannot be compared across timelines, and a stale backup's name has none. Such files are compared by time.
 	isDatedLater := func(timeline string, made time.Time) bool {
 		isChosen := r.Timeline == "" || r.Timeline == timeline
 		isWanted := r.Until.IsZero() || !made.After(r.Until)

@@ -110,8 +110,8 @@ func (o *omitter) edit(e *editedEntry) (err error) {
 	return err
 }
 
-// diverge records that the restored history differs from the original, starting at the given Raft index. Later log entries get
-// different positions than in the original, so the new timeline must not share that part of the log with the old timeline.
+// diverge records that the restored history differs from the original, starting at the given Raft index. From there on, the log's
+// entries have different positions than in the original. The prefix that the old and new timelines share must end there.
 func (o *omitter) diverge(index uint64) error {
 	if err := o.flush(); err != nil {
 		return err

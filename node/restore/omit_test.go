@@ -237,7 +237,7 @@ func TestRestoreKeepsVerifiableWritesAfterLastCheckpoint(t *testing.T) {
 
 func (h *outageHistory) expectOtherVotersReach(t *testing.T, hash string) {
 	defer func(before int) { maxIdleTapeBytes = before }(maxIdleTapeBytes)
-	// With a limit of 0, these voters discard their tapes earlier, and so roll back to a later entry than the first voter did.
+	// With a limit of 0, the next voters discard their tapes sooner than the first voter did, so their rollback is shorter.
 	maxIdleTapeBytes = 0
 
 	noZone := func(context.Context, *state.Store) ([]ed25519.PublicKey, error) {

@@ -41,9 +41,9 @@ type TrustConfig struct {
 type evidence struct {
 	signers []signer // one element for each series of consecutive checkpoints with the same key
 
-	// These fields track the first suspect command after the last checkpoint's seal. The command is in beforeSeal if a later seal
-	// follows it, and otherwise in afterSeal. A new checkpoint clears only beforeSeal, because a checkpoint does not cover the
-	// commands that follow its seal.
+	// These fields track suspect commands that no checkpoint covers yet. beforeSeal holds the first such command before the
+	// newest seal, and afterSeal holds the first one after it. A new checkpoint clears only beforeSeal, because a checkpoint does
+	// not cover the commands that follow its seal.
 	beforeSeal, afterSeal *finding
 
 	stored *finding // the first bad signature saved in the state, even if a checkpoint covers it
@@ -53,8 +53,8 @@ type evidence struct {
 	fromZone commandPosition // the newest command that only a checkpoint can prove
 }
 
-// commandPosition locates a command by its entry's Raft index and its offset in that entry. The zero value represents all
-// commands in the full backup.
+// commandPosition locates a command by its entry's Raft index and its offset in that entry. The zero value stands for any command
+// in the full backup.
 type commandPosition struct {
 	index   uint64
 	command int
@@ -64,7 +64,7 @@ func (p commandPosition) isAfter(other commandPosition) bool {
 	return p.index > other.index || p.index == other.index && p.command > other.command
 }
 
-// hasUnproved reports whether the state has a command that needs a checkpoint as proof, and that no checkpoint covers.
+// hasUnproved reports whether a command that only a checkpoint can prove was applied after the last checkpoint's seal.
 func (e *evidence) hasUnproved() bool { return e.fromZone.isAfter(e.proved) }
 
 // lastCheckpoint returns the newest checkpoint seen so far, or nil.
@@ -189,7 +189,6 @@ func (r *replayer) prove(ctx context.Context) error {
 	return r.refuseKey(ctx, &keys)
 }
 
-// refuseFirst returns the error for the first non-nil finding, or nil if all are nil.
 func refuseFirst(findings ...*finding) error {
 	i := slices.IndexFunc(findings, func(f *finding) bool { return f != nil })
 	if i < 0 {

@@ -22,9 +22,8 @@ func newBackupQueue(env backups.Env, plan backups.RestorePlan) *backupQueue {
 	return &backupQueue{env: env, plan: plan, waiting: slices.Clone(plan.Backups), postponed: map[string]bool{}}
 }
 
-// The method head returns the next backup to try, with its substitutes attached. If the backup's download keeps failing, the
-// backup is postponed and a substitute is tried first. A backup is postponed only once, so on its second turn head attaches no
-// substitutes.
+// The method head returns the next backup to try. It attaches the backup's substitutes, so that a download that keeps failing can
+// be postponed in favour of a substitute. A backup is postponed only once, so its second attempt has no substitutes.
 func (q *backupQueue) head() backups.Backup {
 	b := q.waiting[0]
 	if !q.postponed[b.Path()] {
@@ -33,7 +32,8 @@ func (q *backupQueue) head() backups.Backup {
 	return b
 }
 
-// The method substitutes returns the other waiting backups that reach the same recovery point as the best one.
+// The method substitutes returns the other waiting backups that can replace the first one without losing writes. With its change
+// files, each of them reaches the highest Raft index of any waiting backup.
 func (q *backupQueue) substitutes() []backups.Backup {
 	var highest uint64
 	for _, b := range q.waiting {

@@ -38,7 +38,7 @@ type Result struct {
 // errTooLate means that the backup itself has entries after Restore.Until.
 var errTooLate = errors.New("take an earlier backup")
 
-// fileError means that a file passed verification but failed when it was applied. A new replay without that file may succeed.
+// A fileError reports that a change file passed verification, but could not be applied. A replay without that file may succeed.
 type fileError struct {
 	Path string
 	Err  error
@@ -193,8 +193,9 @@ func (r *replayer) checkComplete(own []backups.ChangeFile) error {
 	return nil
 }
 
-// The method advise adds recovery advice to an error. It suggests discarding changes only if they may really be lost. It never
-// suggests that for a full disk or a missing decryption key, or if some files may belong to a later timeline.
+// The method advise adds recovery advice to an error. It suggests --until, which loses the later changes, only if those changes
+// may really be unrecoverable. It does not suggest --until for a full disk or a missing decryption key, or if some files may
+// belong to a later timeline.
 func (r *replayer) advise(err error) error {
 	until := wire.Time(r.latest)
 	if refused, ok := errors.AsType[*fileError](err); ok {
@@ -215,8 +216,8 @@ func (r *replayer) advise(err error) error {
 		"add --until %s", err, until)
 }
 
-// hasReachedUntil reports whether the replay has reached Restore.Until, and so must open no further file. It ignores the entry
-// times in the next file, because they could be backdated.
+// hasReachedUntil reports whether the replay has reached Restore.Until, and so must open no further file. A further file could
+// hold forged entries that are backdated to before Restore.Until.
 func (r *replayer) hasReachedUntil() bool { return r.stopped || r.isTooLate(r.latest+1) }
 
 func (r *replayer) isTooLate(t registry.Millis) bool {

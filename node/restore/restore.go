@@ -84,9 +84,9 @@ func (r *Restore) plan(ctx context.Context) (backups.RestorePlan, error) {
 	return plan, nil
 }
 
-// rankStaleBackups sorts the recent stale backups in among the other backups. A backup is stale if its node could not confirm
-// that it was up to date. Such a node may have been far behind, or it may have been the last survivor, with more entries than any
-// other node. A stale backup's file name has no Raft index, so rankStaleBackups reads the index from the header.
+// rankStaleBackups ranks the recent stale backups by Raft index, like the other backups. A backup is stale if its node could not
+// confirm that it was up to date. Such a node may have been far behind, or it may have been the last survivor, with more entries
+// than any other node. A stale backup's file name has no Raft index, so rankStaleBackups reads the index from the header.
 func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.RestorePlan) error {
 	best := plan.Backups[0]
 	for i, b := range plan.Backups {
@@ -94,8 +94,8 @@ func (r *Restore) rankStaleBackups(ctx context.Context, plan *backups.RestorePla
 			continue
 		}
 
-		// The restore can continue without this header if the backup's node later wrote change files, because the names of those
-		// files show which Raft index the node reached.
+		// If the same node later wrote change files, their names show which Raft index it reached. In that case the restore can
+		// continue even if this backup's header is unreadable.
 		wentOn := slices.ContainsFunc(plan.Changes, func(f backups.ChangeFile) bool { return f.Series == b.Series && f.Time.After(b.Time) })
 		if wentOn {
 			b.File = b.WithSubstitutes([]backups.File{best.File})

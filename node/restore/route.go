@@ -69,9 +69,8 @@ func (r *replayer) substitutes(step []backups.ChangeFile) []backups.File {
 	return backups.FilesOf(step[1:])
 }
 
-// applySteps applies the first change file of each step. A step lists the alternative files for one point of the replay, best
-// first. If a file fails verification, applySteps returns its step and the error. The argument "first" is the backup's Raft
-// index.
+// applySteps applies the first change file of each step. A step lists the files that could be applied next, best first. If a file
+// fails verification, applySteps returns its step and the error. The argument "first" is the backup's Raft index.
 func (r *replayer) applySteps(ctx context.Context, first uint64, steps [][]backups.ChangeFile) (failed []backups.ChangeFile, _ error) {
 	var chosen []backups.File
 	last := first

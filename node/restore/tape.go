@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxIdleTapeBytes is the size at which a new tape is started, if all commands on the current one are proved. The value is a
-// trade-off: a new tape requires a flush of the state, but a long tape costs disk space and time. Tests lower the limit.
+// maxIdleTapeBytes is the size above which a tape is discarded, once all its commands are proved. The value is a trade-off: a new
+// tape requires a flush of the state, but a long tape costs disk space and time. Tests lower the limit.
 var maxIdleTapeBytes = 64 << 20
 
 // A tape lets a restore roll the state back and reapply entries. It consists of a snapshot of the state, and a file with the

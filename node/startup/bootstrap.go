@@ -112,8 +112,8 @@ func (b *startup) reportWait(waitingFor error) {
 	}
 }
 
-// bootstrapBlocker returns the reason why this node may not bootstrap yet, or nil if it may. quietFor is how long its peers have
-// been ready to bootstrap.
+// bootstrapBlocker returns the reason why this node may not bootstrap yet, or nil if it may. quietFor is how long the founding
+// members have been ready to bootstrap without interruption.
 func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) error {
 	switch {
 	case !empty:
@@ -142,9 +142,8 @@ func samePeers(a, b []peerrpc.Peer) bool {
 	return slices.Equal(a, b)
 }
 
-// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from a lost majority, the
-// recovery dropped some members. storeAdmission then also stores those members, because this node must ignore their Raft
-// messages. storeAdmission runs before Raft starts.
+// storeAdmission stores the term in which this node was admitted. If the cluster was once recovered from quorum loss, it also
+// stores which members that recovery dropped, because this node must ignore their Raft messages. It runs before Raft starts.
 func (b *startup) storeAdmission(admission AdmitReply) error {
 	if err := b.data.storeReceivedRecovery(admission.Recovered); err != nil {
 		return err
@@ -298,7 +297,7 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 		return err
 	}
 
-	// Several founders need no random term: they bootstrap again only if all of them have lost their data.
+	// Several founding members need no random term: they bootstrap again only if all of them have lost their data.
 	if len(servers) > 1 {
 		return nil
 	}

@@ -30,7 +30,7 @@ func peersOf(c raft.Configuration) []peerrpc.Peer {
 	return peers
 }
 
-// IsSoleVoter reports whether the node is the only voter of c. Then no other node can commit anything.
+// IsSoleVoter reports whether the named node is the only voter in c, in which case no other node can commit anything.
 func IsSoleVoter(c raft.Configuration, nodeName string) bool {
 	return slices.Equal(VoterNames(c), []string{nodeName})
 }

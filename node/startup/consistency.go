@@ -32,9 +32,9 @@ func (d *NodeStorage) alignLogWithSnapshot() error {
 	return d.Log.AlignWithSnapshot(index, term)
 }
 
-// invalidStateFile is a marker file beside the Raft log. It is written when this node's state fails the consistency check between
-// the nodes, and holds the state's directory name and the reason. Without the file, a restarted node would serve that state again
-// until the next check.
+// invalidStateFile is a marker file beside the Raft log. It is written when a comparison of all nodes' states shows that this
+// node's state is wrong. It holds the name of the state's directory, and the reason. Without the file, a restarted node would
+// serve that state again until the next comparison.
 const invalidStateFile = "unfit"
 
 // MarkStateInvalid writes a marker file that declares the current state invalid, so that the node refuses to start on that state

@@ -82,7 +82,7 @@ func (d *NodeStorage) HasEntriesAfterBootstrap() (bool, error) {
 // bootstrapIndex is the index of the bootstrap entry, the first configuration of a cluster.
 const bootstrapIndex = 1
 
-// LastIndexAndTerm returns index and term of the last entry that this node holds, in its log or in its state.
+// LastIndexAndTerm returns the index and term of the last entry that this node holds, in its log or in its state.
 func (d *NodeStorage) LastIndexAndTerm() (index, term uint64) {
 	index, term = d.State.AppliedIndexAndTerm()
 	last, err := d.Log.LastIndex()
@@ -107,7 +107,7 @@ func (d *NodeStorage) CommittedMembers() ([]raft.Server, uint64) {
 	return raft.DecodeConfiguration(data).Servers, index
 }
 
-// Members returns CommittedMembers as a configuration.
+// Members returns the result of CommittedMembers as a raft.Configuration.
 func (d *NodeStorage) Members() raft.Configuration {
 	servers, _ := d.CommittedMembers()
 	return raft.Configuration{Servers: servers}
@@ -213,7 +213,7 @@ func readScrubbed(dir string) (uint64, error) {
 	return binary.BigEndian.Uint64(data), nil
 }
 
-// DuplicateNodeError returns the error with which a duplicate node exits: this process runs on a copy of another process's data.
+// DuplicateNodeError returns the error with which this node exits if its data are a copy of another running node's data.
 func (d *NodeStorage) DuplicateNodeError() error {
 	return fmt.Errorf("%w, %s, at the address that its peers know: "+
 		"the data in %s are a copy of that other process's data. "+

@@ -48,12 +48,12 @@ type HelloReply struct {
 	RolledBack         bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back, so the node is waiting for admission
 
 	FoundingRequested bool `cbor:"15,keyasint,omitempty"` // an operator is running "dcann cluster found" on the node
-	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // the node's cluster was recovered without the caller
+	LeftBehind        bool `cbor:"16,keyasint,omitempty"` // a recovery of the node's cluster dropped the caller
 
 	Term uint64 `cbor:"17,keyasint,omitempty"` // the node's Raft term; 0 unless Restored is set
 }
 
-// BuildHelloReply builds the reply to a hello call.
+// BuildHelloReply builds the reply to a hello call from the named peer.
 func (o *Peers) BuildHelloReply(peerName string) (HelloReply, error) {
 	hasRun, err := o.data.HasEntriesAfterBootstrap()
 	if err != nil {

@@ -89,8 +89,7 @@ func (r *HighWaterMarks) PruneToMembers(members raft.Configuration) map[string]H
 	return maps.Clone(r.marks)
 }
 
-// Save writes the file if it is out of date. If that fails, for example on a full disk, the next call tries
-// again.
+// Save writes the marks to their file if they have changed. If that fails, for example on a full disk, the next call tries again.
 func (r *HighWaterMarks) Save() {
 	r.mu.Lock()
 	data, err := peerrpc.Encode(r.marks)

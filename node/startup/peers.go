@@ -104,8 +104,8 @@ func (o *Peers) Call(ctx context.Context, nodeName, method string, request, repl
 }
 
 // OutageDuration returns how long all calls to the named node have gone unanswered, and the last call's error. The error is nil
-// if that call got a response, or is older than outageTTL. The operator learns the cause of an outage through this method, so
-// code that uses Peers.Call need not report a failed call itself.
+// if that call got a response, or is older than outageTTL. Outages are reported to the operator through this method, so callers
+// of Peers.Call need not report failed calls themselves.
 func (o *Peers) OutageDuration(nodeName string) (time.Duration, error) { return o.outages.of(nodeName) }
 
 // AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then

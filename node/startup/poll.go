@@ -49,13 +49,13 @@ func (o *Peers) SendHello(ctx context.Context, p peerrpc.Peer, clusterHasRun boo
 		o.leftBehind.add(warning)
 	}
 	if answer.Hello.LeftBehind && !answer.Hello.HasRun {
-		answer.Err = peerrpc.ErrCallerNotMember // the peer withheld its status, and must not be mistaken for an empty node
+		answer.Err = peerrpc.ErrCallerNotMember // the peer withheld its status, so do not treat it as a node without data
 	}
 	return answer
 }
 
-// RequestAdmission asks the named node to admit this node to its cluster. Only the leader can do so. If this node was a voter, it
-// is demoted before the call succeeds.
+// RequestAdmission asks the named node to admit this node to its cluster. Only the leader can do so. If this node was a voter,
+// the leader first demotes it to a non-voter.
 func (o *Peers) RequestAdmission(ctx context.Context, leaderName string) (reply AdmitReply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -64,8 +64,8 @@ func (o *Peers) RequestAdmission(ctx context.Context, leaderName string) (reply 
 	return reply, err
 }
 
-// A HelloFunc sends a hello to another node. There are two implementations. The one in this package is used before Raft starts,
-// and the one in package cluster is used while Raft runs.
+// A HelloFunc sends a hello to another node. This package implements it for use before Raft starts, and package cluster
+// implements it for use while Raft runs.
 type HelloFunc func(context.Context, peerrpc.Peer) PollResult
 
 // askForVoters sends a hello to p, and adds the voters in the reply to the nodes to poll next.
@@ -75,7 +75,8 @@ func (greet HelloFunc) askForVoters(ctx context.Context, p peerrpc.Peer) PollRes
 	return answer
 }
 
-// PollKnownPeers sends a hello to each known peer that passes TrustsHelloReply, and then to the voters that their replies name.
+// PollKnownPeers sends a hello to each known peer for which TrustsHelloReply is true, and then to the voters listed in the
+// replies.
 func (o *Peers) PollKnownPeers(ctx context.Context, sendHello HelloFunc) []PollResult {
 	peers := slices.Concat(o.KnownPeers(), o.LearnedPeers())
 	peers = slices.DeleteFunc(peers, func(p peerrpc.Peer) bool { return !o.TrustsHelloReply(p.Name) })

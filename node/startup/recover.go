@@ -20,7 +20,7 @@ type RecoveryResult struct {
 
 // RecoverOptions are the optional parts of a recovery.
 type RecoverOptions struct {
-	// Force skips the poll of the other nodes, which confirms that the majority is lost.
+	// Force skips the check that the majority is really lost, which polls the other nodes.
 	Force bool
 
 	// Check, if not nil, is called after all other checks and before anything is changed. Force does not skip it. If it returns

@@ -58,8 +58,8 @@ func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 
 	// Recovery is safe if nothing shows a running cluster, and the live voters are too few to elect a leader.
 	//
-	// The withData condition covers a cluster whose only voter is this node. Such a node is always a majority by itself, so
-	// without the condition it could never be recovered. Its recovery is allowed as long as no other node with data responds.
+	// A sole voter is always a majority by itself, so that rule alone would never allow its recovery. Recovery is therefore also
+	// allowed if no other node with data responds.
 	lacksMajority := len(withData) == 0 || len(liveVoters) < len(voters)/2+1
 	if len(signsOfLife) == 0 && lacksMajority {
 		return nil

@@ -24,20 +24,18 @@ var keyRecovered = []byte("dcann-recovered")
 // make this node follow them. This node would then discard the writes that it has acknowledged since the recovery. To prevent
 // that, this node ignores their Raft messages until they have rejoined.
 //
-// A node that joins after the recovery receives this record in the AdmitReply, and ignores the former members too. Their old
-// configuration may list the joining node. If the joining node did not ignore them, one of them could become leader with its
-// vote.
+// A node that joins after the recovery receives this record in the AdmitReply, and ignores the former members too. Otherwise a
+// former member whose old configuration lists the joining node could win that node's vote, and become leader.
 type RecoveryRecord struct {
 	FormerMembers []string `cbor:"1,keyasint"`
 
-	// Index and Term identify the entry that Recover appended. Every node that joins later receives this
-	// entry.
+	// Index and Term identify the entry that Recover appended. Every node that joins later receives that entry.
 	Index uint64 `cbor:"2,keyasint"`
 	Term  uint64 `cbor:"3,keyasint"`
 
 	// Position is the next position in the registry's log at the time of the recovery, and Applied is the state's applied Raft
-	// index at that time. The history before these two points was committed. Later Raft entries may have been overwritten on the
-	// lost nodes.
+	// index at that time. Everything before that point was committed. After that point, the lost nodes may have committed
+	// different entries than this node holds.
 	Position uint64 `cbor:"4,keyasint,omitempty"`
 	Applied  uint64 `cbor:"5,keyasint,omitempty"`
 }
@@ -92,8 +90,8 @@ func (d *NodeStorage) recordRecovery(index, term uint64, known []peerrpc.Peer) e
 // An incomplete admission may have left an old record on this node. The old record may list former members that have since
 // rejoined, and this node must not ignore those members. The received record therefore overwrites the old one.
 //
-// There is one exception. If the old record has the higher term, it describes a later recovery, and is kept. A sender that does
-// not know of the later recovery cannot be a member any more.
+// The stored record is kept only if it has a higher term than the received one. The sender has then missed a later recovery, and
+// so cannot be a member any more.
 func (d *NodeStorage) storeReceivedRecovery(received *RecoveryRecord) error {
 	earlier, err := d.RecoveryRecord()
 	if err != nil || received == nil {

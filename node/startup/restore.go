@@ -26,8 +26,8 @@ import (
 func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.Reader, voters []peerrpc.Peer,
 	o fsm.RestoreOptions) (archive.Header, error) {
 	if HasNeverJoinedCluster(cfg, dataDir) {
-		// Create RestoreMarkerFile first, so that clearInterrupted deletes the empty Raft log and state. If the process crashes
-		// during the deletion, the next restore deletes the rest.
+		// A node that was started but never joined a cluster has an empty Raft log and state. Creating RestoreMarkerFile makes
+		// clearInterrupted delete them. If the process crashes during the deletion, the next restore deletes the rest.
 		if err := vfsutil.ReplaceFile(filepath.Join(dataDir, RestoreMarkerFile), nil, 0o600); err != nil {
 			return archive.Header{}, err
 		}
@@ -36,7 +36,6 @@ func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.R
 		return archive.Header{}, err
 	}
 
-	// The node must have neither a Raft log nor a state.
 	if _, err := os.Stat(filepath.Join(cfg.Dir, raftlog.FileName)); err == nil {
 		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
 			"so empty the node first (dcann cluster reset --config FILE)", cfg.Dir)
@@ -72,7 +71,7 @@ func Restore(ctx context.Context, cfg Config, dataDir string, backupArchive io.R
 		err = confirmClock(cfg)
 	}
 
-	// If the restore failed before it installed anything, the directory is still clean, so RestoreMarkerFile can be removed.
+	// If a failed restore has installed anything, keep RestoreMarkerFile. Otherwise the directory is clean, and needs no marker.
 	if installed && err != nil {
 		return h, err // RestoreMarkerFile is left in place, so the next restore removes the incomplete data
 	}
@@ -134,8 +133,8 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAllStates(dir), os.RemoveAll(cfg.Dir))
 }
 
-// createRestoredLog creates an empty Raft log that records the restore. The shared argument comes from
-// fsm.RestoringState.SharedPrefix.
+// createRestoredLog creates an empty Raft log that records the restore. If the restore omitted writes, the argument "shared" says
+// where the restored history diverges from the original. Otherwise it is nil.
 func createRestoredLog(cfg Config, h archive.Header, shared *fsm.HistoryPrefix) error {
 	if err := vfsutil.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err

@@ -16,7 +16,7 @@ var keyRestored = []byte("dcann-restored")
 //
 // A restored node has lost the writes that it acknowledged after the backup. If the other nodes of its cluster are still running,
 // the restored node's vote must not count. The node therefore starts Raft only together with nodes that were restored from the
-// same backup and have not run since (bootstrap-expect).
+// same backup and have not run since.
 type restoreRecord struct {
 	Index     uint64 `cbor:"1,keyasint"` // last Raft index in the backup
 	Hash      string `cbor:"2,keyasint"` // hash of the state in the backup
@@ -30,8 +30,8 @@ type restoreRecord struct {
 	// there on.
 	Position uint64 `cbor:"5,keyasint,omitempty"`
 
-	// Edited is nonzero if the restore omitted a write. It is then the number of Raft entries that differ from the old history,
-	// counted back from Index.
+	// Edited is 0 unless the restore omitted a write. It then counts the Raft entries from the first omission up to and including
+	// Index. These entries may differ from the original history.
 	Edited uint64 `cbor:"6,keyasint,omitempty"`
 }
 

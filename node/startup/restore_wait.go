@@ -44,9 +44,9 @@ func (b *startup) awaitRestored(ctx context.Context) error {
 }
 
 // highestTerm returns the highest term among the peers that were restored from the same backup. Each restore picks a random term,
-// but all nodes must start in the same term. In hashicorp/raft, a leader that sees a higher term steps down without adopting it.
-// If a distant voter had the highest term, its votes might always arrive after the election. No leader would then adopt that
-// term, and the voter would depose every leader.
+// but all nodes must start in the same term. Suppose that a voter with high latency had the highest term. In hashicorp/raft, a
+// leader that sees a higher term steps down without adopting it. A candidate would adopt it, but that voter's replies might
+// always arrive after the election is over. The voter would then depose every leader.
 func highestTerm(local *restoreRecord, replies []PollResult) (term uint64) {
 	for _, reply := range replies {
 		if reply.Err == nil && local.sameBackup(reply.Hello.Restored) {

@@ -42,7 +42,7 @@ type startup struct {
 	others     *Peers
 	rolledBack bool // an earlier run found that the data are an older copy, such as a disk snapshot
 
-	foundingAtPeer bool   // the last poll found a peer at which an operator has requested the bootstrap
+	foundingAtPeer bool   // the last poll showed that an operator is requesting the bootstrap on a peer
 	reportedWait   string // the last reason passed to cfg.OnWait
 }
 

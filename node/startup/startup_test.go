@@ -10,14 +10,13 @@ import (
 	"github.com/dcann/dcann/node/raftlog"
 )
 
-// The wait before the bootstrap starts over if a founding member is unreachable. In the meantime, that member might have received
-// a hello from an existing cluster, and then lost its data.
+// If a founding member is unreachable, the timer that delays the bootstrap is reset. In the meantime, that member might have
+// received a hello from an existing cluster, and then lost its data.
 func TestUnreachableFounderResetsBootstrapTimer(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	var timer quietTimer
 
-	// observe returns for how long canBootstrap has been true without a break.
 	for i, tt := range []struct {
 		canBootstrap bool
 		wantSeconds  int // the steps are one second apart

@@ -68,8 +68,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider acceptin
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
 
-	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Without this condition,
-	// anyone could guess a provider's statement and send it unsigned. A "duplicate" response would then confirm that the passport
+	// Look for a duplicate only if the signature is valid (env.Signature is the verification error). Otherwise anyone could guess
+	// a provider's statement, and send it with an invalid signature. A "duplicate" response would then confirm that the passport
 	// has this private strand.
 	if env.Signature == nil {
 		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
@@ -109,7 +109,7 @@ func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, st
 		return res, err
 	}
 
-	if strand.public() { // for a private strand, a new position or an invalidated cache would reveal the change to readers
+	if strand.public() { // for a private strand, a new log position or a cache invalidation would reveal the change
 		passport.Position = res.Position
 		a.markChanged(passport.ref)
 	}

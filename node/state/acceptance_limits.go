@@ -9,7 +9,7 @@ import (
 )
 
 // This file keeps a provider from filling the log with statements about one strand. Only the leader enforces these limits, before
-// it proposes a statement. The limits are not part of the state machine, so they need no cluster version. For the same reason,
+// it proposes a statement. The limits are not checked again when a statement is applied, so they need no cluster version, and
 // concurrent statements can exceed them.
 
 // A strand may receive at most strandStatements acceptances and withdrawals in any strandPeriod.

@@ -26,7 +26,7 @@ type actor struct {
 	operations  []*registry.Operation  // accepted operations, which may be replayed
 	acceptances []*registry.Acceptance // accepted statements, which may be replayed
 
-	remembered provedSubjects // the cache of a client that verifies all records at each checkpoint
+	remembered provedSubjects // what a client has proved so far; that client verifies all records at each checkpoint
 }
 
 // newActor returns an actor whose store and model both have a policy and two organisations.
@@ -161,7 +161,7 @@ func (a *actor) nextPolicy() {
 	a.m.sweep(at)
 }
 
-// oneOf draws a random element by its index, which keeps the output for a failing history short.
+// oneOf draws a random element. It draws the index rather than the value, so that rapid's report of a failure stays short.
 func oneOf[T any](t *rapid.T, from []T, label string) T {
 	return from[rapid.IntRange(0, len(from)-1).Draw(t, label)]
 }
@@ -198,7 +198,6 @@ func (a *actor) drawStrands(p *person) (ds []registry.Digest, sent []registry.Di
 	return ds, sent
 }
 
-// createRandomPassport creates a passport with three rotation keys.
 func (a *actor) createRandomPassport() {
 	p := newPerson(a.rt)
 	p.keys = append(p.keys, testkit.Key())

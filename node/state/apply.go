@@ -152,8 +152,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.clusterVersion > a.counters.ClusterVersion {
-		// The entry is damaged. The command cannot come from a newer release, because such a release raises the cluster version
-		// before it uses a new command. This node would already have stopped at the entry that raised the version.
+		// Treat the entry as damaged. A newer release would have raised the cluster version before using a new command, and this
+		// node would already have stopped at the entry that raised it.
 		return Result{}, c.unreadable(fmt.Errorf("cluster version %d has no such command", a.counters.ClusterVersion))
 	}
 
@@ -185,8 +185,8 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 var errWriteConflict = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because a record has changed since the request was checked: send the request again")
 
-// pinsChanged reports whether a command's preconditions fail. Each pin names a record, and holds the head (newest operation) that
-// the record had when the leader checked the command.
+// pinsChanged reports whether any of a command's preconditions ("pins") fails: that is, whether a record has received a new
+// operation since the leader checked the command.
 func (a *applier) pinsChanged(pins []HeadPrecondition) (bool, error) {
 	for _, p := range pins {
 		rec, err := loadRecord(a.w, p.ID)
@@ -241,7 +241,7 @@ func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis
 // appendRow appends a row to the registry's log and returns its position.
 func (a *applier) appendRow(row logEntryRow) (position uint64) {
 	position = a.counters.NextPosition
-	a.w.add(logEntryKey(position), row.encode()) // the key must be new, because Store.load has checked where the log ends
+	a.w.add(logEntryKey(position), row.encode()) // the key cannot exist yet, because Store.load has checked where the log ends
 
 	// Record which readers to wake at the next commit. Most readers ignore seals, the periodic entries with the Merkle map's
 	// root.
@@ -272,7 +272,6 @@ func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
 // markChanged marks a record as changed, so that the next commit invalidates its cached responses.
 func (a *applier) markChanged(r ref) { a.w.changed = append(a.w.changed, r) }
 
-// resultOf dereferences its argument. It returns the zero Result for nil.
 func resultOf(known *Result) Result {
 	if known == nil {
 		return Result{}
@@ -286,8 +285,9 @@ func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.ba
 // The method commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
 //
 // Readers cache responses. Each response is tagged with a view.ChangeStamp, which holds the version counters of the records used
-// in the response. A reader that has waited for an index must never mistake an outdated cached response for a current one. To
-// ensure that, this method first writes the rows, then increments the counters, and then publishes the applied index.
+// in the response. A reader that has waited for a Raft index to be applied must never mistake an outdated cached response for a
+// current one. To ensure that, this method first writes the rows, then increments the counters, and then publishes the applied
+// index.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed

@@ -139,7 +139,7 @@ func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 		t.Errorf("result of the acceptance: ID = %v, want %v", r.ID, p.id)
 	}
 
-	// IsStampCurrent reports whether a cached view may still be served.
+	// The acceptance must invalidate the view that was read before it.
 	if fx.store.IsStampCurrent(before.Stamp) {
 		t.Error("the view before the acceptance is current")
 	}
@@ -181,7 +181,6 @@ func TestStrandHasEndpointOnlyWhileAccepted(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// errorOf returns only the error of a call.
 func errorOf(_ Result, err error) error { return err }
 
 // If a provider changes its URL or is suspended, the strands that it stores reflect the change, and their cached views become
@@ -219,8 +218,8 @@ func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
 	fx.checkIntegrity()
 }
 
-// An organisation's status follows the operator's status statements and the organisation's own name changes. Each change gets a
-// log entry.
+// An organisation's status changes when the operator sends a status statement, and when the organisation changes its name. Each
+// change gets a log entry.
 func TestOrganisationStatusDependsOnAccreditationAndName(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

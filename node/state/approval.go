@@ -70,8 +70,8 @@ func (c *Command) Approval() *Approval {
 	return a
 }
 
-// checkApproval implements ValidateAndBuildProposal for an approval. The proposal's command is only a placeholder, because other
-// writes may be applied before the approval is proposed.
+// checkApproval implements ValidateAndBuildProposal for an approval. The proposal's command is only a placeholder. Other writes
+// may be applied before the approval is proposed, so BuildApprovalCommands must validate it again at that time.
 func (s *Store) checkApproval(a *Approval, now registry.Millis) (Proposal, *Result, error) {
 	_, known, err := s.BuildApprovalCommands(a, now)
 	if err != nil || known != nil {

@@ -21,8 +21,7 @@ import (
 // last page is applied, which writes the record's own row.
 //
 // A move has three steps: the holder signs a transfer operation, the source closes (freezes) the passport, and the holder sends
-// an arrival statement here, with the source's proof of the history. A passport can leave and return; each period in this
-// registry is called a stay.
+// an arrival statement here, with the source's proof of the history. A passport can leave this registry and return later.
 
 const (
 	maxPageBytes   = 256 << 10      // limit for the encoded items of one page
@@ -40,7 +39,7 @@ type arrivalPage struct {
 	ID    registry.ID
 	Name  registry.OpID // name of the arrival statement
 	Move  int           // number of the passport's earlier moves
-	Chain merkle.Hash   // the source registry's hash chain, which tells two histories of one passport apart
+	Chain merkle.Hash   // the history's hash chain in the source registry; it exposes a conflicting history
 	From  uint64        // number of items in earlier pages
 	Items []historyItem
 	Last  *lastPage
@@ -74,10 +73,8 @@ type importedStrand struct {
 	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// checkAllowed checks that the passport may arrive with this move. It returns these results:
-//   - rec is the record left from an earlier stay in this registry, or nil;
-//   - away holds the staging progress;
-//   - known is the arrival's original result, if the arrival is already complete.
+// checkAllowed checks that the passport may arrive with this move. If the passport was registered here before, "rec" is its old
+// record. The result "away" holds the staging progress. If the arrival is already complete, "known" is its original result.
 func (c *arrivalPage) checkAllowed(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
@@ -148,7 +145,7 @@ func (rec *record) arrivals() int {
 	return len(rec.lineage.Moves)
 }
 
-// isCarried reports whether operation seq was imported when the passport arrived, rather than accepted here since.
+// isCarried reports whether the operation with the given seq was imported with the passport's last arrival.
 func (rec *record) isCarried(seq uint64) bool {
 	return rec.arrivals() > 0 && seq <= rec.lineage.Moves[rec.arrivals()-1].Seq
 }
@@ -365,8 +362,8 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	return a.arrive(of, c.Last, parsed)
 }
 
-// The method stage writes the rows of one history item. These may overwrite rows from the passport's earlier stay in this
-// registry.
+// The method stage writes the rows of one history item. If the passport was registered here before, they may overwrite its old
+// rows.
 func (a *applier) stage(of ref, p historyItem) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
@@ -458,7 +455,7 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 		}
 		if acc := parsed.statements[i]; acc != nil {
 			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: 1}
-			if s.Accepted != nil { // the strand has statements from an earlier stay, so continue their numbering
+			if s.Accepted != nil { // continue the numbering from when the passport was last registered here
 				next.Count += s.Accepted.Count
 			}
 			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {

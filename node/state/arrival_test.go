@@ -12,9 +12,9 @@ import (
 // These tests cover edge cases of an arrival, the last step of a passport's move between countries. See move_test.go
 // for the steps.
 
-// A copy of registry xa that has never seen the passport must reject the passport's return from xb. Otherwise the arrival would
-// stage history pages under the passport's identifier, and a new record with that identifier could still be created in the copy.
-// Purging the staged pages would then destroy the new record.
+// The test uses a copy of registry xa from before the passport was created. That copy must reject the passport's return from xb.
+// Otherwise it would stage the history under an identifier that it still considers free. If a record were then created with that
+// identifier, purging the staged rows would destroy the record.
 func TestHomeRegistryRejectsArrivalOfUnknownPassport(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)

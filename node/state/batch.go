@@ -15,7 +15,7 @@ import (
 const (
 	MaxCommands   = 1024
 	MaxBatchBytes = 512 << 10 // limits the sum of Command.SizeBytes over all commands of a batch
-	MaxPins       = 8         // per command
+	MaxPins       = 8         // the maximum number of preconditions in one command
 	maxEncoded    = MaxBatchBytes + 64*MaxCommands
 )
 
@@ -142,7 +142,8 @@ func (e *UnknownVersionError) Error() string {
 // have applied the command, and rejecting it here would fork the state.
 type UnreadableCommandError struct {
 	What CommandType
-	// Why is the parser's error message. It is kept as text, because a wrapped error would be mistaken for a rejection.
+	// Why is the parser's error message. It is kept as text, because callers would mistake a wrapped error for an ordinary
+	// rejection of the command.
 	Why    string
 	Intact bool // the object's signature is valid, so it was not damaged
 }

@@ -116,7 +116,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 		bundle:    &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal},
 	}
 
-	// The snapshot's checkpoint row ends in the signed note of the newest checkpoint. Check that this note is still pub's.
+	// Check that the newest checkpoint in the snapshot is still pub. The checkpoint row ends with that checkpoint's signed note.
 	var row checkpointRow
 	if err := mustRead(p, checkpointKey(pub.Epoch), &row); err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 	return p.bundle, nil
 }
 
-// lookUp returns a subject's entry in the published map, and the proof of that entry.
+// lookUp returns a subject's opening in the published map, and the proof of that opening.
 func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error) {
 	return trees.ProveSubject(p, *p.pub.subjects, subject)
 }

@@ -15,8 +15,8 @@ func (w *historyCursor) leaves() uint64 { return w.operations + w.orgStatuses }
 // seek returns a cursor that has skipped the given number of leaves in a record's history.
 //
 // A passport has one leaf per operation, so its cursor can jump. An organisation has extra leaves for the changes of its
-// effective status, so its cursor must walk. The walk starts at whichever end of the history is nearer. This helps a client that
-// has cached the history, because such a client asks for a position near the newest entry.
+// effective status, so its cursor must walk. The walk starts at whichever end of the history is nearer. It is therefore short for
+// a client that has cached the history and asks only for the newest entries.
 func (p *prover) seek(rec *record, from uint64) (w historyCursor, err error) {
 	if rec.lineage.Kind == registry.Passport {
 		return historyCursor{operations: from}, nil

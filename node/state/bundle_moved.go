@@ -9,7 +9,7 @@ import (
 )
 
 // This file builds the proof bundle of a passport that has moved between countries. The passport's history is a sequence of
-// steps, of three kinds: an operation, an old registry closes (freezes) the passport, or the passport arrives at a new registry.
+// steps. A step is an operation, the old registry's closing (freezing) of the passport, or the arrival at a new registry.
 //
 // Each step is a leaf in the Merkle log of the country where the step happened. A bundle proves the history only up to the seal
 // that ends this registry's published log. The stored record may be newer than that seal.
@@ -22,7 +22,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 
 	// Find the last step that the seal covers.
 	var last registry.Step
-	var stepsAnywhere, stepsHere uint64 // the steps up to and including "last": in all countries, and in this one
+	var stepsAnywhere, stepsHere uint64 // the number of steps up to and including "last": in all countries, and in this one
 	for step := range l.Steps() {
 		last = step
 		stepsAnywhere++
@@ -37,7 +37,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		h.To = l.Moves[last.Move].To
 	}
 
-	purged := rec.Op == nil // only a tombstone remains of a passport that has left
+	purged := rec.Op == nil // the passport has left, and its history was deleted
 	leftBeforeSeal := h.To != ""
 	returnedSinceSeal := leftBeforeSeal && last.Move < rec.arrivals()
 

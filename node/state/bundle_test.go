@@ -153,7 +153,6 @@ func auditLog(s *Store) error {
 	return cmp.Or(err, r.Add(leaves...), r.End())
 }
 
-// The bundles of a published checkpoint are unchanged by later writes, seals and restarts.
 func TestBundlesAreUnchangedUntilNextCheckpoint(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -249,7 +248,6 @@ func TestCorruptHashIsDetectedBeforeSigning(t *testing.T) {
 	}
 }
 
-// Only a correctly signed checkpoint of the newest seal can be published.
 func TestStaleOrForgedCheckpointIsNotPublished(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -310,7 +308,7 @@ func TestNewTimelineStartsNewLog(t *testing.T) {
 	}
 }
 
-// Even if no newer checkpoint is published, the old checkpoint does not keep an erased record's data in the files.
+// Erased data must disappear from the files even if no checkpoint is published after the erasure.
 func TestOldCheckpointDoesNotDelayErasure(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -62,8 +62,8 @@ func lastPolicyPosition(r reader, policy *registry.Policy) (uint64, error) {
 	return row.Position, err
 }
 
-// lastAcceptancePosition returns the log position of the last acceptance or withdrawal of one of the record's current strands, or
-// 0 if there is none.
+// lastAcceptancePosition returns the log position of the last acceptance or withdrawal of the strand with the given digest. It
+// returns 0 if there is none, or if the record does not have that strand.
 func lastAcceptancePosition(r reader, rec *record, digest registry.Digest) (uint64, error) {
 	strand := rec.strand(digest)
 	if strand == nil || strand.Accepted == nil {

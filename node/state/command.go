@@ -29,9 +29,9 @@ type commandSpec struct {
 	replay   func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 
-	// The field space is the first byte of the database keys under which statements of this type are stored. A key is space ‖ ref
-	// ‖ … ‖ count (8 bytes), where ref identifies the record that the statement is about. Erasing the record removes these rows,
-	// and everything else that is stored about the statements.
+	// The field space is the prefix byte of the database keys of this command's signed statements. Such a key consists of the
+	// prefix, the ref of the record concerned, any further parts, and an 8-byte count. Erasing the record removes these rows, and
+	// everything else that is stored about the statements.
 	space byte
 
 	// The field entries lists the log entry types that these statements append.
@@ -113,7 +113,7 @@ func (a *applier) applyClusterVersion(c *Command) (Result, error) {
 	return Result{Seq: uint64(clusterVersion)}, nil
 }
 
-// applyTick does nothing. The command exists because every Raft entry runs the scheduled work that is due.
+// applyTick does nothing. A tick only creates a Raft entry, and applying any entry runs the scheduled work that is due.
 func (a *applier) applyTick(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Building a bundle may make only a budgeted number of store calls, because in a large registry each call may wait for the disk.
-// If a change makes fewer calls necessary, lower the budget.
+// Building a bundle must stay within a budget of database reads, because in a large registry each read may wait for the disk. If
+// a change needs fewer reads, lower the budget.
 func TestCostOfBundleInStoreCalls(t *testing.T) {
 	fx := newFixture(t)
 	vault := fx.createProvider("Vault")
@@ -42,8 +42,8 @@ func TestCostOfBundleInStoreCalls(t *testing.T) {
 	}
 }
 
-// The leader checks, encodes and applies each parsed create operation. Allocations are counted for the whole process, so the test
-// is not parallel. The race detector adds allocations of its own.
+// The test measures the allocations and the Raft entry's size when the leader checks, encodes and applies a create operation.
+// Allocations are counted for the whole process, so the test is not parallel. The race detector adds allocations of its own.
 func TestCostOfCreateInStore(t *testing.T) {
 	const creates = 100
 	fx := newFixture(t)

@@ -7,7 +7,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file counts the records, for metrics. The counts are local to a node: no rule reads them, and no hash covers them.
+// This file counts the records, for metrics. The counts are local to a node: they affect neither validation nor the state hash.
 // counts_passports.go and counts_organisations.go keep them up to date.
 
 // RecordCounts holds a registry's record counts. The caller must not modify its maps.
@@ -77,14 +77,14 @@ func classOf(value []byte) recordClass {
 	}
 	codes, ok := bytes.CutPrefix(value[1:], []byte(heads))
 	if !ok || len(codes) < 2 || int(codes[0]) >= len(kindCodes) || int(codes[1]) >= len(statusCodes) {
-		return recordClass{} // the damage is reported when the record is looked up
+		return recordClass{} // the row is corrupt; a lookup of the record will report that
 	}
 	return recordClass{kind: codes[0], status: codes[1]}
 }
 
 func (c recordClass) is(kind registry.RecordKind) bool { return kindCodes[c.kind] == kind }
 
-// recordWrite describes a write to a spaceRecord row by the record's class before and after it.
+// recordWrite holds a record's class before and after a write to its spaceRecord row.
 type recordWrite struct {
 	ref           ref
 	before, after recordClass

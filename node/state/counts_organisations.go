@@ -29,7 +29,7 @@ type organisationCounter struct {
 	// update.
 	changed map[ref]struct{}
 
-	// Store.counting guards the rest.
+	// Store.counting guards the fields below.
 	queue   []ref                   // organisations that are still to be read
 	status  map[ref]string          // the status under which each organisation is counted in totals; nil until list has run
 	totals  map[string]int64        // see RecordCounts.Organisations

@@ -14,8 +14,9 @@ import (
 // There are too many passports to count at each start, so each commit adjusts a running tally. The tally is kept in a node-local
 // row.
 //
-// Earlier releases change records without updating that row. The row includes the state's content hash, so that such changes can
-// be detected. If the hash does not match, the passports are recounted, in short scans that run concurrently with ApplyBatch.
+// After a downgrade, an earlier release may change records without updating that row. To detect this, the row includes the
+// state's content hash. If the hash does not match, the passports are recounted, in short scans that run concurrently with
+// ApplyBatch.
 
 // recordsPerScan is how many records one scan reads.
 const recordsPerScan = 1024

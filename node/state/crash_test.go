@@ -173,7 +173,6 @@ func TestReadsAreConsistentDuringApply(t *testing.T) {
 	readers.Wait()
 }
 
-// A snapshot is a complete copy of the state at the moment when it was taken. It can be opened read-only.
 func TestSnapshotIsCompleteAndOpensReadOnly(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
@@ -219,7 +218,6 @@ func TestCloseMakesStateDurable(t *testing.T) {
 	wantSameDump(t, "after closing", dump(t, again), want)
 }
 
-// VerifyContent detects a row that was changed outside ApplyBatch.
 func TestVerifyContentDetectsAddedAndDeletedRows(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -154,8 +154,8 @@ type departure struct {
 }
 
 // loadClosed returns the closed passport that c names, and the command's result. The result is marked as a duplicate if the
-// passport is already purged, or its purge is scheduled. If c.Seq is 0, it is not checked: the leader calls loadClosed first, and
-// then sets c.Seq from the result.
+// passport is already purged, or its purge is scheduled. A zero c.Seq is not checked, because the leader fills in that field from
+// loadClosed's result.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -186,8 +186,8 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 		return nil, nil, err
 	}
 
-	// The destination's log may already have leaves for this passport from an earlier stay there. Only additional leaves show
-	// that the passport has arrived.
+	// If the passport was registered in the destination before, that log already has leaves for it. Only additional leaves show
+	// that the passport has arrived again.
 	to := rec.lineage.LastMove().To
 	before := uint64(0)
 	for step := range rec.lineage.Steps() {
@@ -204,7 +204,7 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 	return c, nil, err
 }
 
-// applyDeparture schedules the purge of the passport.
+// applyDeparture schedules the deletion of the rows of a passport that has arrived in its new country.
 func (a *applier) applyDeparture(c *departure) (Result, error) {
 	rec, res, err := c.loadClosed(a.w)
 	if err != nil || res.Duplicate {

@@ -107,7 +107,6 @@ func TestStoreContinuesInMemoryWhileDiskIsFull(t *testing.T) {
 	})
 }
 
-// ApplyBatch blocks while the memtables are full and cannot be flushed to the full disk. It resumes when there is space.
 func TestApplyBlocksUntilDiskHasSpace(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
@@ -177,7 +176,7 @@ func TestFailedDiskWriteIsReportedAndRetried(t *testing.T) {
 		}
 
 		before := failures.Load()
-		time.Sleep(time.Second) // fake time
+		time.Sleep(time.Second)
 		if n := failures.Load() - before; n > 20 {
 			t.Errorf("%d write attempts in a second, want at most 20", n)
 		}

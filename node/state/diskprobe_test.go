@@ -15,7 +15,7 @@ import (
 )
 
 // A disk error from a compaction clears by itself once the disk works again. Clearing it must not depend on a flush, because a
-// node that rejects writes has nothing to flush. testkit.RunInVirtualTime runs the test on a fake clock.
+// node that rejects writes has nothing to flush.
 func TestCompactionErrorIsClearedWhenDiskRecovers(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {

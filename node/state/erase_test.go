@@ -143,7 +143,7 @@ func TestOrganisationCannotBeErased(t *testing.T) {
 	fx.wantRefused(registry.Forbidden, errorOf(fx.submitOp(fx.signOp(&o.person, registry.Erase, firstKey, noUndo, nil))))
 }
 
-// A long history is erased in bounded steps. Meanwhile no reader can see any of it.
+// No reader can see any part of the history while it is being erased.
 func TestLongHistoryIsErasedInBoundedSteps(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -188,7 +188,7 @@ func TestLongHistoryIsErasedInBoundedSteps(t *testing.T) {
 }
 
 // After CompactErased, no file of the store holds a disclosure, salt or operation that was erased or dropped. The test searches
-// both the files' bytes and the decoded SSTable rows. A snapshot that was open during the erasure must make no difference.
+// both the files' bytes and the decoded SSTable rows. The data must disappear even if a snapshot was open during the erasure.
 func TestErasureScrubWipesErasedDataFromDisk(t *testing.T) {
 	t.Parallel()
 	s, dir := openOnDisk(t)

@@ -164,9 +164,9 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 	return checkProvedAcceptance(in, acc, provider)
 }
 
-// cachedSigner looks up a statement's foreign provider in the cache. It returns the provider if a recent bundle has proved the
-// key that signed the statement. Otherwise it returns nil rather than an error, for two reasons: the key may be newer than the
-// bundle, and outsiders must not learn which providers have sent a bundle.
+// cachedSigner returns a statement's foreign provider from the cache, if a recent bundle has proved the key that signed the
+// statement. Otherwise it returns nil. A signature that does not verify is not an error here, because the key may be newer than
+// the bundle. An error would also reveal to outsiders which providers have sent a bundle.
 func cachedSigner(in inputs, acc *registry.Acceptance) *provedProvider {
 	trust, err := in.zone(acc.Iss.Country())
 	if err != nil {

@@ -33,8 +33,8 @@ func (p *provedProvider) bytes() int {
 const provedProvidersBytes = 8 << 20
 
 // provedProviders caches the newest proved record of each foreign provider, so that a provider need not attach a bundle to every
-// statement. Only the leader fills the cache, which is not part of the state. The zero value is ready, and safe for concurrent
-// use.
+// statement. Only the leader fills the cache, which is not part of the state. The zero value is an empty cache. Safe for
+// concurrent use.
 type provedProviders struct {
 	mu    sync.Mutex
 	byID  map[registry.ID]*provedProvider

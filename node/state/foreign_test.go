@@ -63,21 +63,21 @@ func TestForeignAcceptanceNeedsValidProof(t *testing.T) {
 			proof.Attach(string(n.xa.signAcceptance(by, alice.id, d.Digest, true).Bytes()), pages))
 	}
 
-	// Wrong signers.
+	// The statement is signed with the wrong key, or by another provider.
 	good := pagesOf(n.xb, vault.id)
 	thief := *vault
 	thief.signKey = other.signKey
 	n.wantRefused(registry.BadSignature, "", errorOf(send(&thief, good)))
 	n.wantRefused(registry.Forbidden, "placed with", errorOf(send(other, pagesOf(n.xb, other.id))))
 
-	// Wrong or malformed bundles.
+	// The bundle proves another record, comes from another country, or is missing or too large.
 	n.wantRefused(registry.Invalid, "another record", errorOf(send(vault, pagesOf(n.xb, other.id))))
 	n.wantRefused(registry.Invalid, "the proof from country xb", errorOf(send(vault, pagesOf(n.xc, third.id))))
 	n.wantRefused(registry.Invalid, "page 1", errorOf(send(vault, nil)))
 	n.wantRefused(registry.Invalid, "at most 1024 pages", errorOf(send(vault, bytes.Repeat([]byte("1\n"), 5000))))
 	n.wantRefused(registry.TooLarge, "", errorOf(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached))))
 
-	// A country outside the zone, an expired proof, and a deactivated provider.
+	// The provider's country is not in the zone, the proof has expired, or the provider is deactivated.
 	thief.id = registry.NewID("xd", vault.id.Create())
 	n.wantRefused(registry.Forbidden, "cannot verify proofs from country xd", errorOf(send(&thief, good)))
 

@@ -300,13 +300,13 @@ func (fx *fixture) mustRecover(p *person, k int, undo registry.OpID, r *registry
 	fx.mustApply(p, fx.signOp(p, registry.Recover, k, undo, r, d...))
 }
 
-// mustAccept has the provider o accept a strand of the given passport.
+// mustAccept submits provider o's acceptance of a strand of the given passport.
 func (fx *fixture) mustAccept(o *org, sub registry.ID, d registry.Digest) {
 	fx.t.Helper()
 	fx.mustSucceed(fx.submitAcceptance(o, sub, d, true))
 }
 
-// mustWithdraw has the provider o withdraw its acceptance of a strand.
+// mustWithdraw submits provider o's withdrawal of its acceptance of a strand.
 func (fx *fixture) mustWithdraw(o *org, sub registry.ID, d registry.Digest) {
 	fx.t.Helper()
 	fx.mustSucceed(fx.submitAcceptance(o, sub, d, false))

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// This file computes the state hash, which nodes compare to detect that their states have diverged. The state hash combines two
-// hashes: the content hash covers the current rows, and the chain is a running hash over all writes in their order.
+// This file computes the state hash, which nodes compare to detect that their states have diverged. The state hash combines a
+// content hash of the current rows with a hash chain over all writes, in their order.
 
 // contentHash is the sum of rowHash over all replicated rows, modulo 2^256. The least significant word comes first. A sum does
 // not depend on order, so a scan of the rows can recompute it. A write updates the sum by subtracting the old row's hash and
@@ -114,8 +114,8 @@ func (w *writer) hashed() hashedEntry {
 	return hashedEntry{known: true, index: w.applied.Index, chain: w.chain, content: w.content}
 }
 
-// StateHashAt returns the StateHash after the entry at raftIndex. It remembers the last entry before the store was opened, and
-// the newest 4096 indexes applied since. ok is false for any other raftIndex, and for Raft's internal entries.
+// StateHashAt returns the StateHash after the entry at raftIndex. Hashes are available for the newest 4096 indexes, back to the
+// last entry that was applied before the store was opened. ok is false for any other index, and for Raft's internal entries.
 func (s *Store) StateHashAt(raftIndex uint64) (hash [32]byte, ok bool) {
 	e, ok := s.hashes.at(raftIndex)
 	if !ok {

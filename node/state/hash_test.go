@@ -97,7 +97,7 @@ func TestOldestStateHashesAreEvicted(t *testing.T) {
 	}
 }
 
-// An entry that fails to apply has no hash. Earlier entries in the same ApplyBatch call have a hash only if they were applied.
+// An entry that fails to apply has no state hash. Neither has an earlier entry of the same call that was never committed.
 func TestFailedBatchHasNoStateHash(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
@@ -220,7 +220,6 @@ func (fx *fixture) policyText() []byte {
 	return b.Commands[0].Bytes
 }
 
-// The result for a duplicate status statement has the store's current index.
 func TestDuplicateStatementReturnsCurrentRaftIndex(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)

@@ -273,7 +273,7 @@ func playHistory(t *testing.T, h history, clusterVersion uint32) string {
 	return hex.EncodeToString(hash[:])
 }
 
-// A release that knows only cluster version 6 cannot read these records, and would stop if one were committed.
+// These histories use features of cluster version 7. A release that supports only version 6 would stop if one were committed.
 func TestVersion7FeaturesAreRejectedAtClusterVersion6(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"valid_bounds.json", "valid_localhost.json"} {

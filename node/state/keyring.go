@@ -19,9 +19,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil lets validAcceptance skip most signature checks. It is the time of the provider's newest operation if the
-	// provider ever had a key stolen or an operation undone, and otherwise 0. Only statements stored up to this time must be
-	// rechecked against the keyring. Later statements were checked against the current keys when they were stored.
+	// recheckUntil lets validAcceptance skip most signature checks: only statements stored up to this time must be rechecked
+	// against the keyring. It is 0 unless the provider has had a key stolen or an operation undone. In that case it is the time
+	// of the provider's newest operation, because later statements were checked against the current keys when they were stored.
 	recheckUntil registry.Millis
 }
 

@@ -245,7 +245,7 @@ func TestRecoveryInvalidatesAcceptancesSignedByThief(t *testing.T) {
 	n.wantAccepted(false, n.xa, alice, n.xa, vault)
 }
 
-// Undone operations count towards the quota below cluster version 7 (versionWithGrants), as they do on nodes of earlier releases.
+// Below cluster version 7 (versionWithGrants), undone operations still count towards the quota, to match earlier releases.
 func TestUndoneOperationsConsumeQuotaOnlyBeforeVersion7(t *testing.T) {
 	t.Parallel()
 	for _, clusterVersion := range []uint32{versionWithGrants - 1, versionWithGrants} {
