@@ -9,9 +9,9 @@ import (
 	"sync"
 )
 
-// earlyTimestamp is a Source that saves one round trip per refresh. The TUF workflow first requests the next root, which usually
-// does not exist, and then the timestamp. On an HTTP/2 connection, this source sends both requests concurrently.
-type earlyTimestamp struct {
+// prefetchingSource is a Source that saves one round trip per refresh. The TUF workflow first requests the next root, which
+// usually does not exist, and then the timestamp. On an HTTP/2 connection, this source sends both requests concurrently.
+type prefetchingSource struct {
 	Source
 	ctx context.Context // ends when the refresh ends
 
@@ -21,10 +21,11 @@ type earlyTimestamp struct {
 	newRoot  bool   // the source has a newer root, so the prefetched timestamp may be outdated
 }
 
-// withEarlyTimestamp wraps a source in an earlyTimestamp for a single refresh. Call the returned function when the refresh ends.
+// withEarlyTimestamp wraps a source in an prefetchingSource for a single refresh. Call the returned function when the refresh
+// ends.
 func withEarlyTimestamp(ctx context.Context, from Source) (_ Source, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	s := &earlyTimestamp{Source: from, ctx: ctx}
+	s := &prefetchingSource{Source: from, ctx: ctx}
 	return s, func() {
 		cancel()
 		s.finish()
@@ -32,12 +33,12 @@ func withEarlyTimestamp(ctx context.Context, from Source) (_ Source, stop func()
 }
 
 // finish waits for the early timestamp request, or prevents it if it has not started.
-func (s *earlyTimestamp) finish() {
+func (s *prefetchingSource) finish() {
 	s.start.Do(func() {})
 	s.fetching.Wait()
 }
 
-func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+func (s *prefetchingSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	if name == TimestampFile {
 		s.finish()
 		if s.text != nil && !s.newRoot {
@@ -53,7 +54,7 @@ func (s *earlyTimestamp) Open(ctx context.Context, name string) (io.ReadCloser, 
 
 // The method connected starts the early timestamp request if the connection uses HTTP/2. With HTTP/1.1, the request would have to
 // wait for a second connection.
-func (s *earlyTimestamp) connected(info httptrace.GotConnInfo) {
+func (s *prefetchingSource) connected(info httptrace.GotConnInfo) {
 	conn, isTLS := info.Conn.(*tls.Conn)
 	if !isTLS || conn.ConnectionState().NegotiatedProtocol != "h2" {
 		return

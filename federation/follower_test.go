@@ -236,7 +236,7 @@ func TestBoardRenewsExpiredZone(t *testing.T) {
 	fx.must(fx.refresh())
 }
 
-func TestRestoredKeeperSignsUnlessZoneVersionWasLost(t *testing.T) {
+func TestKeeperRefusesToSignZoneRolledBackByRestore(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	restore := fx.backup()

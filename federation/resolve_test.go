@@ -81,7 +81,7 @@ func TestResolverEnforcesCountrySuspensionAndZoneExpiry(t *testing.T) {
 }
 
 // The registry and the resolver have each seen a different zone with the same version number.
-func TestResolverDetectsSplitZone(t *testing.T) {
+func TestResolverDetectsConflictingZonesWithSameVersion(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	restore := fx.backup()

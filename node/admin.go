@@ -143,7 +143,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathFound, adminrpc.JSONHandler(func(r *http.Request) (any, error) {
 		err := n.found(r.Context())
 		if errors.Is(err, registry.Unavailable) {
-			httpservice.MarkRequestPending(r)
+			httpservice.MarkRequestStillWaiting(r)
 		}
 		return nil, err
 	}))

@@ -179,7 +179,7 @@ func TestAdminCallsAreLogged(t *testing.T) {
 
 // "dcann cluster found --retry" repeats its call until all founding members are running. Such failed calls are expected, so the
 // node logs them at INFO.
-func TestWaitingForPeersIsLoggedAtInfo(t *testing.T) {
+func TestBootstrapCallAwaitingPeersIsLoggedAtInfoLevel(t *testing.T) {
 	t.Parallel()
 	var lines strings.Builder
 	n := &Node{log: slog.New(slog.NewTextHandler(&lines, nil)), adminToken: "the-secret", config: Config{Data: t.TempDir()}}
@@ -196,7 +196,7 @@ func TestWaitingForPeersIsLoggedAtInfo(t *testing.T) {
 
 // A session can end although admin clients have stalled. One client has stopped reading a backup, and another never sends the
 // rest of its request.
-func TestSessionCanEndDespiteStalledAdminClient(t *testing.T) {
+func TestStalledAdminClientDoesNotBlockClosingOfState(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		n, s := new(Node), new(session)

@@ -46,9 +46,9 @@ func (n *Node) conditions(s *session) readiness.CheckList {
 		noPolicy = cmp.Or(s.cluster.CheckDiskSpace(), api.ErrNoPolicy)
 	}
 	return readiness.CheckList{
-		readiness.Fail.Check("serving", n.drain.Err()),
-		readiness.Fail.Check("reads", s.cluster.NotReadyReasons()...),
-		readiness.Fail.Check("policy", noPolicy),
+		readiness.Fail.NewCheck("serving", n.drain.Err()),
+		readiness.Fail.NewCheck("reads", s.cluster.NotReadyReasons()...),
+		readiness.Fail.NewCheck("policy", noPolicy),
 	}
 }
 
@@ -69,7 +69,7 @@ func (n *Node) memberChecks(s *session) readiness.CheckList {
 		readiness.Warn.NewCheckFromMessages("peer-port", peerPort...),
 		readiness.Warn.NewConditionalCheck("founding-marker", n.markerMissing.Load(), markerWarning),
 		readiness.Warn.NewConditionalCheck("old-data", n.keepsOldData(), oldDataWarning),
-		readiness.Warn.Check("publishing", s.cluster.PublicationWarning()).WithoutWarningMetric(),
+		readiness.Warn.NewCheck("publishing", s.cluster.PublicationWarning()).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("erasure", s.cluster.ErasureScrubWarning()),
 	}
 }
@@ -93,8 +93,8 @@ func (n *Node) registryChecks(s *session) readiness.CheckList {
 	noWitness := n.logSigner != nil && trust == nil && zone.Warnings() == nil
 
 	return append(zone,
-		readiness.Warn.Check("objection", objections...).WithoutWarningMetric(),
-		readiness.Warn.Check("self-check", refused).WithoutWarningMetric(),
+		readiness.Warn.NewCheck("objection", objections...).WithoutWarningMetric(),
+		readiness.Warn.NewCheck("self-check", refused).WithoutWarningMetric(),
 		readiness.Warn.NewConditionalCheck(wire.CheckNoWitness, noWitness, wire.WarningNoWitness).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("witness-quorum", n.quorumWarning(s, trust)).WithoutWarningMetric())
 }
@@ -115,7 +115,7 @@ func (n *Node) liveChecks(s *session) readiness.CheckList {
 	return readiness.CheckList{
 		readiness.Warn.NewCheckFromMessages("registry-time", timeAhead).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("checkpoint-age", late).WithoutWarningMetric(),
-		readiness.Warn.Check("health", s.cluster.HealthWarnings()...).WithoutWarningMetric(),
+		readiness.Warn.NewCheck("health", s.cluster.HealthWarnings()...).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("peers", s.cluster.UnreachablePeersWarning()).WithoutWarningMetric(),
 		readiness.Warn.NewCheckFromMessages("cluster-version", clusterVersionWarning(s)).WithoutWarningMetric(),
 	}

@@ -109,7 +109,7 @@ func TestFollowerShowsWhyLeaderDoesNotPublish(t *testing.T) {
 }
 
 // "dcann cluster status --check" tolerates the "no witness" warning, so Overview.NoWitness must say which warning that is.
-func TestOverviewMarksNoWitnessWarning(t *testing.T) {
+func TestClusterStatusIdentifiesWarningAboutNoWitness(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(*Config) {})
 	w := httptest.NewRecorder()

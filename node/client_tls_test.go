@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/pemtest"
 )
 
-func TestCAIsReloaded(t *testing.T) {
+func TestOutgoingConnectionsPickUpChangedCAFile(t *testing.T) {
 	t.Parallel()
 	witness := httptest.NewTLSServer(http.NotFoundHandler())
 	defer witness.Close()

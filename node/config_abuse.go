@@ -55,7 +55,7 @@ func (c Config) validateWithhold() error {
 
 // withholdWarnings returns a warning for each entry of the "withhold" setting that has no effect.
 func (n *Node) withholdWarnings(s *session) (warnings []string) {
-	inEffect, err := s.api.WithheldOrganisations()
+	inEffect, err := s.api.OrganisationsHiddenFromSearch()
 	if err != nil {
 		return []string{"its setting withhold cannot be checked: " + err.Error()}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestStatusWarnsIfWithholdingIsMisconfigured(t *testing.T) {
+func TestStatusWarnsIfWithholdSettingIsUselessOrDiffers(t *testing.T) {
 	t.Parallel()
 	id := newPassport(t).ID
 	r := runNode(t, func(c *Config) { c.Withhold = []wire.Withholding{{ID: id, Reference: "case 1"}} })

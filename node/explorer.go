@@ -28,7 +28,7 @@ const explorerAnswers = 1000
 // the records of all countries. Without a root zone, it resolves only this registry's records.
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{
-		Trust:       ownLog{n, s},
+		Trust:       localTrustAndTransport{n, s},
 		Zone:        func() *federation.Zone { return nil },
 		Countries:   func() []registry.Country { return []registry.Country{n.Country()} },
 		OnlyCountry: n.Country,
@@ -70,9 +70,9 @@ func isOutdated(store *state.Store, id registry.ID, r *resolver.Result) bool {
 	return err == nil && view.Status != registry.Moved
 }
 
-// ownLog lets the explorer resolve against this node when there is no root zone. As a resolver.Trust, it trusts the
-// key of the node's own log. As an http.RoundTripper, it serves the resolver's requests in process.
-type ownLog struct {
+// localTrustAndTransport lets the explorer resolve against this node when there is no root zone. As a resolver.Trust, it trusts
+// the key of the node's own log. As an http.RoundTripper, it serves the resolver's requests in process.
+type localTrustAndTransport struct {
 	node    *Node
 	session *session
 }
@@ -81,7 +81,7 @@ type ownLog struct {
 const ownHost = "this-node.invalid"
 
 // Registry implements resolver.Trust.
-func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
+func (o localTrustAndTransport) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	p := o.session.store.Log().CurrentPublication()
 	if p == nil {
 		return resolver.Registry{}, &resolver.Error{Kind: resolver.Unreachable, Detail: "the registry has published no " +
@@ -107,7 +107,7 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 // RoundTrip implements http.RoundTripper. It calls the session's API handler directly. The node's public handler would first
 // acquire the session, which fails or waits during a shutdown. Acquiring the session is unnecessary, because the browser's
 // request to the explorer already keeps it open.
-func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
+func (o localTrustAndTransport) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	if r.URL.Host != ownHost { // a request to a witness
 		return o.node.transport.RoundTrip(r)
 	}

@@ -13,7 +13,7 @@ import (
 
 // Run waits for the handler of a request that was cut off after Config.ShutdownGrace. Close could otherwise close the state while
 // the handler uses it.
-func TestRunWaitsForHandlers(t *testing.T) {
+func TestStoppingNodeWaitsForHandlersOfAbortedRequests(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace = time.Millisecond })
 	body, w := io.Pipe() // a batch request body that never ends

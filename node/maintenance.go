@@ -58,7 +58,7 @@ func (n *Node) Reload() {
 // call returns. While the node opens or reopens its data there is no session, and withSession does nothing.
 func (n *Node) withSession(do func(*session)) {
 	if s := n.current.Load(); s != nil {
-		s.handlers.Run(func() { do(s) })
+		s.handlers.RunUnlessShutDown(func() { do(s) })
 	}
 }
 

@@ -15,7 +15,7 @@ func limitedTo(cgroupMiB int64) Config {
 }
 
 // The budgets shrink with the memory limit, down to fixed minima. An explicit cache size is kept whatever the limit.
-func TestBudgetsShrinkWithMemoryLimit(t *testing.T) {
+func TestCacheAndRequestBudgetsShrinkWithMemoryLimit(t *testing.T) {
 	// The fields are the bytes for the block cache, a memtable, the response cache and requests, and the number of connections.
 	defaults := memoryBudgets{128 << 20, 16 << 20, 128 << 20, 192 << 20, 4096}
 	ownCache := limitedTo(384)

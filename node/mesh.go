@@ -142,7 +142,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer peerrpc.Handl
 	}
 
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
-		served := l.runningCalls.Run(func() { serveCall(w, r, answer) })
+		served := l.runningCalls.RunUnlessShutDown(func() { serveCall(w, r, answer) })
 		if !served {
 			httpservice.WriteError(w, http.StatusServiceUnavailable, "this node is shutting down", cause.Stopping)
 		}

@@ -263,7 +263,7 @@ func TestGoClientWorksAgainstRealNode(t *testing.T) {
 }
 
 // A stopping node ends its event streams. Otherwise it would have to wait up to wire.StreamLife for them.
-func TestStopDoesNotWaitForStreams(t *testing.T) {
+func TestStoppingNodeEndsEventStreams(t *testing.T) {
 	t.Parallel()
 	n := runNode(t, func(c *Config) { c.ShutdownGrace = 10 * waitTimeout })
 	res, err := http.Get(n.URL() + wire.PathEvents)

@@ -93,7 +93,7 @@ func TestConfigIsCheckedAgainstStoredPolicy(t *testing.T) {
 
 // A node may be started on another node's data, with settings that also name a different policy. The error must then name the
 // node that owns the data. An error about the policy would hide the real mistake.
-func TestDataOwnershipIsCheckedBeforePolicy(t *testing.T) {
+func TestOtherNodesDataIsReportedBeforePolicyMismatch(t *testing.T) {
 	t.Parallel()
 	first := runNode(t, func(c *Config) { c.Name = "n1" })
 	first.stop()

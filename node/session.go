@@ -322,7 +322,7 @@ func (n *Node) publicHandler() http.Handler {
 		w.Header().Set("Access-Control-Allow-Origin", "*")
 
 		if r.URL.Path == wire.PathReady && readiness.WantsJSON(r) {
-			checks := readiness.CheckList{readiness.Fail.Check("serving", why)}
+			checks := readiness.CheckList{readiness.Fail.NewCheck("serving", why)}
 			checks.Report(readiness.ServerInfo{Version: n.version}).Write(w, r, readiness.Public)
 			return
 		}
@@ -344,7 +344,7 @@ func (n *Node) inSession(handlerFor func(*session) http.Handler, noSession http.
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {
 			s := n.current.Load()
-			return s != nil && s.handlers.Run(func() { handlerFor(s).ServeHTTP(w, r) })
+			return s != nil && s.handlers.RunUnlessShutDown(func() { handlerFor(s).ServeHTTP(w, r) })
 		}
 		if serve() {
 			return

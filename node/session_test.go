@@ -97,7 +97,7 @@ func TestNodeIsAliveWhileReopeningItsData(t *testing.T) {
 
 // A generic DID client looks for errors only in the resolution metadata. If the node sent only a problem document, such a client
 // would mistake it for a DID document without keys.
-func TestStartingNodeReturnsErrorInDIDMetadata(t *testing.T) {
+func TestDIDLookupDuringStartupHasErrorInMetadata(t *testing.T) {
 	t.Parallel()
 	n := new(Node)
 	n.waiting.Store(new(errors.New("the other nodes")))

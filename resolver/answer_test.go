@@ -48,7 +48,7 @@ func TestCachedAnswerInOtherFormatIsRefetched(t *testing.T) {
 	}
 }
 
-func TestCachedAnswerIsOutdatedIfMoveTimeIsMissing(t *testing.T) {
+func TestMovedPassportCachedWithoutMoveTimeIsOutdated(t *testing.T) {
 	cached := &answer{Openings: map[registry.Country]merkle.Opening{"xa": {Count: 3}}}
 	if cached.outdated() {
 		t.Error("a purged source's result is outdated, although it can have no closing times")

@@ -336,7 +336,7 @@ func TestPrefetchedBundleExpiresAfterRefreshInterval(t *testing.T) {
 }
 
 // The resolver stores how many log entries a record has, and uses that count to detect a later rollback.
-func TestBatchStoresEntryCountBeforeLookupReturns(t *testing.T) {
+func TestBatchLookupStoresLogEntryCountBeforeReturning(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, NewMemory(100))
 	dids := f.createBatch()[:11] // the passports that exist

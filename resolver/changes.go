@@ -161,7 +161,7 @@ func (w *follower) coverageOf(pos logPosition, state *followed) coverage {
 		return lostTrack
 	case last >= facts.From:
 		return inTable
-	case last > state.table.FirstLeafWorthReading():
+	case last > state.table.OldestLeafToKeep():
 		w.want(last)
 		return notYetKnown
 	}

@@ -88,7 +88,7 @@ func TestLongChangeFeedIsPaginatedAfterRestart(t *testing.T) {
 
 // A response that tells the caller to recheck all its results still lists the known changes. Suppose that a key is removed just
 // as a recheck becomes necessary. Without the list, the caller would notice the removal only after the whole recheck.
-func TestChangesAreListedEvenIfRecheckIsRequired(t *testing.T) {
+func TestChangeFeedListsChangesAlongsideCountryRecheck(t *testing.T) {
 	whileFollowing(t, func(d *distant) {
 		_, cursor := d.changes(Cursor{})
 		first := registry.RoleVersion{Version: 1, SHA256: strings.Repeat("0", 64)}

@@ -212,7 +212,7 @@ func (w *follower) backfill(ctx context.Context) *Error {
 	wanted := w.wanted.Load()
 	to := state.table.SummarizeChanges().From
 	step := w.backfillStep
-	from := max(wanted, to-int64(step), state.table.FirstLeafWorthReading())
+	from := max(wanted, to-int64(step), state.table.OldestLeafToKeep())
 	if wanted == 0 || from >= to {
 		w.wanted.CompareAndSwap(wanted, 0)
 		return nil

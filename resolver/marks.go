@@ -55,7 +55,7 @@ func (l *lookup) checkSince(id registry.ID, a *proof.Answer, since []byte) error
 		return errorf(CacheFailed, "Query.Since: %v", err)
 	}
 
-	if !rollback.IsMarkApplicable(mark, a.Epoch) {
+	if !rollback.RepairMarkApplies(mark, a.Epoch) {
 		return nil
 	}
 	return lostError(id, mark.RepairsNeededFor(a.Record(id)))
@@ -115,17 +115,17 @@ func (s countryStore) marks(k merkle.Key, known rollback.HighWaterMark) ([]repai
 	key := s.markKey(k)
 	raw, err := s.Get(Counts, key)
 	if err != nil || raw == nil {
-		return rollback.RequiredMarks(nil, known), cacheError(Counts, key, err)
+		return rollback.RequiredRepairMarks(nil, known), cacheError(Counts, key, err)
 	}
 
 	stored, err := parseMark(raw)
-	return rollback.RequiredMarks(&stored, known), cacheError(Counts, key, err)
+	return rollback.RequiredRepairMarks(&stored, known), cacheError(Counts, key, err)
 }
 
 // saveMark stores the repair.Mark of a proved record. The parameter "changed" is true if the record's stored count is about to
 // change too.
 func (s countryStore) saveMark(record *proof.Subject, c proof.Checkpoint, changed bool) error {
-	if !rollback.MustStoreMark(record) {
+	if !rollback.MustStoreRepairMark(record) {
 		return nil
 	}
 

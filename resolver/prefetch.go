@@ -140,7 +140,7 @@ func (r *prefetcher) take(ctx context.Context, country registry.Country, id regi
 	}
 	if stall.IsUnresponsiveError(context.Cause(g.waiting)) && r.idleTimeout(reg) >= stall.HedgeDelay {
 		// Switch to the next node, so that the lookup's own request does not stall at the same node.
-		r.fetcher.transportOf(country).PreferNodeAfter(reg.Nodes, slices.Index(reg.Nodes, g.node))
+		r.fetcher.transportOf(country).PreferNextNode(reg.Nodes, slices.Index(reg.Nodes, g.node))
 	}
 	if !g.isDone() {
 		return prefetched{}

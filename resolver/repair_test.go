@@ -328,7 +328,7 @@ func (d *repairFixture) dropMark() {
 
 // A cache from an earlier release has no repair marks. Even then, a company's own updates cannot lift a suspension that a restore
 // has lost. The operator must sign too.
-func TestSuspensionInLegacyCacheSurvivesRegistryRestore(t *testing.T) {
+func TestCompanyCannotLiftLostSuspensionWithOldCache(t *testing.T) {
 	withEachCache(t, func(f *fixture) {
 		d := newRepairFixture(f, f.Vault)
 		backup := d.Fork()

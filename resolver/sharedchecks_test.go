@@ -104,7 +104,7 @@ func (c *logReads) Get(s Shelf, k Key) ([]byte, error) {
 	return c.Cache.Get(s, k)
 }
 
-func TestCheckpointIsNotRereadIfCacheIsExclusive(t *testing.T) {
+func TestCheckpointIsNotRereadFromUnsharedCache(t *testing.T) {
 	t.Parallel()
 	cache := &logReads{Cache: NewMemory(100)}
 	f := newFixture(t, cache)

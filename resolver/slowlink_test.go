@@ -183,7 +183,7 @@ func TestBatchOverSlowLinkFetchesEachProofOnce(t *testing.T) {
 		}, func() {
 			for i := range 4 {
 				time.Sleep(3 * time.Second)
-				d.resolver.fetcher.transportOf(d.Vault.Country()).PreferNodeAfter(d.nodes, i%2)
+				d.resolver.fetcher.transportOf(d.Vault.Country()).PreferNextNode(d.nodes, i%2)
 			}
 		})
 

@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/resolver/internal/transport"
 )
 
-func TestStatsIncludeAttemptsAndBreakerState(t *testing.T) {
+func TestStatsReportHedgeCountsAndBreakerState(t *testing.T) {
 	atDistance(t, func(d *distant) {
 		want := func(when string, want CountryStats) {
 			d.Helper()

@@ -19,7 +19,7 @@ func newSuspendingFixture(t *testing.T) *fixture {
 	return f
 }
 
-func TestExtendedTTLExpiresWhileMachineSleeps(t *testing.T) {
+func TestTTLExtendedByPollingExpiresWhileMachineSleeps(t *testing.T) {
 	const suspend = 72 * time.Hour
 	f := newSuspendingFixture(t)
 	f.options.Follow = []registry.Country{rogue.DefaultCountry}

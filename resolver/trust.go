@@ -78,7 +78,7 @@ func Pinned(trustFile []byte, nodeURLs ...string) (Trust, error) {
 		return nil, errorf(Invalid, "%v", err)
 	}
 
-	p := pinned{}
+	p := pinnedTrust{}
 	for _, log := range signers.Logs() {
 		r := Registry{Nodes: p[log.Country].Nodes, Signers: signers}
 		urls := nodeURLs
@@ -106,9 +106,9 @@ func Pinned(trustFile []byte, nodeURLs ...string) (Trust, error) {
 	return p, nil
 }
 
-type pinned map[registry.Country]Registry
+type pinnedTrust map[registry.Country]Registry
 
-func (p pinned) Registry(_ context.Context, country registry.Country) (Registry, error) {
+func (p pinnedTrust) Registry(_ context.Context, country registry.Country) (Registry, error) {
 	r, ok := p[country]
 	if !ok {
 		return r, errorf(Untrusted, "the trust file names no log of country %s", country)
@@ -120,17 +120,17 @@ func (p pinned) Registry(_ context.Context, country registry.Country) (Registry,
 // signers replace those of the base Trust. Everything else comes from the base Trust. A company can use Demanding to require
 // different witnesses from those in the root zone.
 func Demanding(base Trust, requiredSigners *proof.Trust) Trust {
-	return demanding{base, requiredSigners, requiredSigners.Logs(), new(sync.Map)}
+	return overridingTrust{base, requiredSigners, requiredSigners.Logs(), new(sync.Map)}
 }
 
-type demanding struct {
+type overridingTrust struct {
 	Trust
 	signers *proof.Trust
 	logs    []proof.Log
 	inZone  *sync.Map // maps each country to a *proof.Trust: see signersIn
 }
 
-func (d demanding) Registry(ctx context.Context, country registry.Country) (Registry, error) {
+func (d overridingTrust) Registry(ctx context.Context, country registry.Country) (Registry, error) {
 	r, err := d.Trust.Registry(ctx, country)
 	if err != nil {
 		return r, err
@@ -153,13 +153,13 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 	return r, nil
 }
 
-func (d demanding) Remaining(left registry.Country) []registry.Country {
+func (d overridingTrust) Remaining(left registry.Country) []registry.Country {
 	return remaining(d.Trust, left)
 }
 
 // signersIn combines the trust file's signers with a country's root zone. It returns the same pointer while the zone is
 // unchanged, because the resolver's in-memory caches treat a new pointer as a change of keys.
-func (d demanding) signersIn(z *proof.Zone, country registry.Country) *proof.Trust {
+func (d overridingTrust) signersIn(z *proof.Zone, country registry.Country) *proof.Trust {
 	if known, ok := d.inZone.Load(country); ok && known.(*proof.Trust).Zone() == z {
 		return known.(*proof.Trust)
 	}

@@ -113,7 +113,7 @@ func TestRevokedGrantIsExcludedFromNextTable(t *testing.T) {
 	})
 }
 
-func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
+func TestMembersAtUnconfiguredProvidersAreCounted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		second, third := s.world.NewVault(nil), s.world.NewVault(nil)
@@ -157,7 +157,7 @@ func TestMembersAtUnlistedVaultsAreCounted(t *testing.T) {
 
 // Three members join: one with an identity link from an active attestor (Counted), one with a link from a suspended attestor
 // (ReadRefused), and one without a link (WrongTerms).
-func TestMemberWithoutRequiredLinkIsNotCounted(t *testing.T) {
+func TestMemberWithoutValidIdentityLinkIsNotCounted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		good := s.world.NewAttestor("good.example")

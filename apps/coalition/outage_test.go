@@ -86,7 +86,7 @@ func TestProxyFaultIsTreatedAsTemporaryReadFailure(t *testing.T) {
 	})
 }
 
-func TestTableIsNotServedUntilMarkerFileIsWritten(t *testing.T) {
+func TestTableIsNotServedUntilItsPeriodIsRecorded(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.Marker += "/in no directory"
@@ -222,7 +222,7 @@ func TestVaultWithTooManyMembersIsLeftOutOfTable(t *testing.T) {
 	})
 }
 
-func TestSkippedMemberIsCountedWhenGateHasCapacity(t *testing.T) {
+func TestMemberOverLimitIsCountedOnceThereIsRoom(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		s.MaxMembers = 1
@@ -266,7 +266,7 @@ func TestMemberWhoMovesToFullGateIsNotDropped(t *testing.T) {
 	})
 }
 
-func TestCoalitionWarnsIfPeriodExceedsLinkLifetime(t *testing.T) {
+func TestCoalitionWarnsIfPeriodOutlastsIdentityLinks(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t, grant.LinkAsk{Kind: grant.LinkMobile})
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {

@@ -31,7 +31,7 @@ func (c *Connector) ReadinessChecks() readiness.CheckList {
 	last := cmp.Or(c.health.last.Load(), new(healthResult))
 
 	return readiness.CheckList{
-		readiness.Fail.Check("store", last.storeErr),
+		readiness.Fail.NewCheck("store", last.storeErr),
 		readiness.Warn.NewCheckFromMessages("storage", last.storeWarnings...),
 		readiness.Warn.NewConditionalCheck("sign-in", last.record != "", "nobody can sign in: "+last.record),
 		readiness.Warn.NewConditionalCheck("vaults", vaults > 0,

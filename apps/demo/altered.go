@@ -47,7 +47,7 @@ func (n *process) alter(ctx context.Context, old, forged string) error {
 	if err != nil {
 		return err
 	}
-	db, err := pebble.Open(dir.ActiveStatePath(), &pebble.Options{Logger: silent{pebble.DefaultLogger}, DisableWAL: true,
+	db, err := pebble.Open(dir.ActiveStatePath(), &pebble.Options{Logger: quietPebbleLogger{pebble.DefaultLogger}, DisableWAL: true,
 		ErrorIfNotExists: true})
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func replaceAll(db *pebble.DB, old, forged []byte) error {
 	return errors.Join(err, rows.Close())
 }
 
-// silent is a Pebble logger that drops informational messages.
-type silent struct{ pebble.Logger }
+// quietPebbleLogger is a Pebble logger that drops informational messages.
+type quietPebbleLogger struct{ pebble.Logger }
 
-func (silent) Infof(string, ...any) {}
+func (quietPebbleLogger) Infof(string, ...any) {}

@@ -18,7 +18,7 @@ import (
 
 // The demo imports its sample orders with the JavaScript importer. Without Node.js, the demo must write the same purchases, and
 // must not print the importer's command. The test hides Node.js by setting PATH to an empty directory.
-func TestImportGivesSameResultWithoutNodeJS(t *testing.T) {
+func TestSampleOrdersAreImportedWithOrWithoutNodeJS(t *testing.T) {
 	testkit.ToolPath(t, "node")
 	for name, path := range map[string]string{"importer": os.Getenv("PATH"), "without Node.js": t.TempDir()} {
 		t.Run(name, func(t *testing.T) {

@@ -20,7 +20,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.startGrantFeed(ctx)
 	if g.config.Upstream != nil {
 		// Record that a few folders exist at the upstream, so that the gate notices if the upstream loses its disk.
-		g.stopped.Go(func() { g.upstream.SeedDataLossCheck(ctx) })
+		g.stopped.Go(func() { g.upstream.RecordSampleOfExistingFolders(ctx) })
 		g.stopped.Go(func() { g.upstream.RunUpstreamTester(ctx) })
 	}
 
@@ -36,7 +36,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() {
 		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
 			g.provider.RefreshRecord(ctx)
-			_ = g.secrets.PersistSecretRevocation(ctx) // Gate.ReadinessChecks reports a failing store
+			_ = g.secrets.RevokeAfterKeyTheft(ctx) // Gate.ReadinessChecks reports a failing store
 			return nil
 		})
 	})
@@ -69,8 +69,8 @@ func (g *Gate) startPasses(ctx context.Context, all []storewalk.Pass) {
 
 // startGrantFeed starts the goroutines that count file changes for subscribed companies, and send notices to companies.
 func (g *Gate) startGrantFeed(ctx context.Context) {
-	g.stopped.Go(func() { g.store.CountQueue.RunTasks(ctx, g.feed.ProcessPendingChanges) })
-	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.ProcessAllPendingChanges) })
+	g.stopped.Go(func() { g.store.CountQueue.RunTasks(ctx, g.feed.CountPendingFileChanges) })
+	g.stopped.Go(func() { g.every(ctx, time.Minute, g.feed.CountAllPendingFileChanges) })
 
 	if g.config.NoNotices {
 		return

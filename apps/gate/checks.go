@@ -26,7 +26,7 @@ const (
 // holders can still revoke their grants there. The messages are meant for the operator, and can contain internal addresses.
 func (g *Gate) ReadinessChecks(ctx context.Context) readiness.CheckList {
 	journalWarnings, err := g.guard.Check(ctx)
-	list := readiness.CheckList{readiness.Fail.Check("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}
+	list := readiness.CheckList{readiness.Fail.NewCheck("store", cmp.Or(err, g.CheckGrantsNotSuspended()))}
 	if list.Err() != nil {
 		return list
 	}
@@ -36,10 +36,10 @@ func (g *Gate) ReadinessChecks(ctx context.Context) readiness.CheckList {
 		err = p.PartyIfFresh(lookups.MaxProofAge, g.now()).Unproved
 	}
 	if err != nil {
-		err = g.parties.AddFailureCause(g.provider.ID, err)
+		err = g.parties.AddRegistryErrorDetails(g.provider.ID, err)
 	}
 	if g.provider.Identity() == nil {
-		return append(list, readiness.Fail.Check("record", err))
+		return append(list, readiness.Fail.NewCheck("record", err))
 	}
 
 	var credential []string
@@ -47,9 +47,9 @@ func (g *Gate) ReadinessChecks(ctx context.Context) readiness.CheckList {
 		credential = g.config.Upstream.AuthFileWarnings()
 	}
 	return append(list,
-		readiness.Fail.Check("record"),
+		readiness.Fail.NewCheck("record"),
 		readiness.Warn.NewCheckFromMessages("journal", journalWarnings...),
-		readiness.Warn.Check("record-proof", err),
+		readiness.Warn.NewCheck("record-proof", err),
 		readiness.Warn.NewConditionalCheck("rotation-keys", g.RotationKeysChangedRecently(), lookups.RotationKeysChangedWarning),
 		readiness.Warn.NewCheckFromMessages("damage", g.damages.ReadinessWarnings()...),
 		readiness.Warn.NewCheckFromMessages("storage", g.health.check(ctx, g.config, g.now())...),

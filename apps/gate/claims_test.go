@@ -162,7 +162,7 @@ func TestLostFolderAssignmentCanBeRepaired(t *testing.T) {
 	})
 }
 
-func TestRestoreDoesNotReserveUnassignedFolder(t *testing.T) {
+func TestUnassignedFolderCanBeReassignedAfterRestore(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.backUp()
 		s.noError(s.assign(s.carol, s.folder))
@@ -178,7 +178,7 @@ func TestRestoreDoesNotReserveUnassignedFolder(t *testing.T) {
 }
 
 // The machine is lost after the erasure has reached the journal, but before the upstream has deleted the folder.
-func TestFolderIsStillReservedAfterErasureIsReplayed(t *testing.T) {
+func TestHalfErasedFolderCannotBeReassignedAfterRestore(t *testing.T) {
 	withEachFolder(t, func(s *claimScene) {
 		s.carolMovesAway()
 		s.backUp()

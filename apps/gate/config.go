@@ -178,7 +178,7 @@ func (c *Config) complete() error {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	c.Log = slog.New(aliasHandler{c.Log.Handler(), c.Provider})
+	c.Log = slog.New(didRedactingHandler{c.Log.Handler(), c.Provider})
 	if c.HasRoom == nil {
 		c.HasRoom = func() bool { return true }
 	}

@@ -52,10 +52,10 @@ func (cs *CustomerManager) Erase(ctx context.Context, passport registry.ID) (had
 }
 
 // BeginErase is like Erase, but its cost does not grow with the vault's size. It searches for the customer's orphans, invitations
-// and other leftover data only if IsVaultSmall is true. Otherwise a background scan does that search later, for all
+// and other leftover data only if IsVaultSmallEnoughToScan is true. Otherwise a background scan does that search later, for all
 // pending erasures together.
 func (cs *CustomerManager) BeginErase(ctx context.Context, passport registry.ID) (EraseResult, error) {
-	small, _ := cs.IsVaultSmall(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
+	small, _ := cs.IsVaultSmallEnoughToScan(ctx) // ignore errors: a bucket outage must not keep the customer's grants alive
 	done, err := cs.runErase(ctx, passport, small)
 	return done, errors.Join(cs.upstream.CheckFilesErased(ctx, passport), err)
 }
@@ -66,8 +66,8 @@ func (cs *CustomerManager) ConfirmUpstreamFoldersDeleted(ctx context.Context, pa
 	return cs.upstream.ConfirmLeftoversDeleted(ctx, passport)
 }
 
-// IsVaultSmall reports whether the vault is small enough to search without a noticeable delay.
-func (cs *CustomerManager) IsVaultSmall(ctx context.Context) (bool, error) {
+// IsVaultSmallEnoughToScan reports whether the vault is small enough to search without a noticeable delay.
+func (cs *CustomerManager) IsVaultSmallEnoughToScan(ctx context.Context) (bool, error) {
 	return cs.orphans.IsStoreSmall(ctx)
 }
 

@@ -73,14 +73,14 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	// spelling only if the request opts in, because older wallets need exact matches. When such a wallet moves a strand, it
 	// copies each spelling as a separate file, and neither copy may overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
-		if at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
+		if at, err = files.FindStoredUnicodeSpelling(c.r.Context(), h.backend, at); err != nil {
 			return err
 		}
 	}
 
 	writable := func() error { return h.moves.CheckWritable(c.r.Context(), at) }
 	stillAuthorized := func() error {
-		_, err := h.tokens.VerifyTokenKey(c.r.Context(), c.from, tokens.RecentProof, who.Token)
+		_, err := h.tokens.CheckClientKeyStillListed(c.r.Context(), c.from, tokens.RecentProof, who.Token)
 		return err
 	}
 
@@ -150,7 +150,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 
 	w := &transfer{call: c}
 	w.SetAccessChecks(nil, func() error {
-		_, err := h.tokens.VerifyTokenKey(ctx, c.from, tokens.RecentProof, who.Token)
+		_, err := h.tokens.CheckClientKeyStillListed(ctx, c.from, tokens.RecentProof, who.Token)
 		return err
 	})
 	err = blobs.ServeFile(w, c.r, rows.FileLocation{Holder: who.ID, Path: d.Path, Name: d.Name}, d.File)
@@ -192,7 +192,7 @@ func (h *dataHandlers) read(c *call, a *grants.Access, route string, begin func(
 	// Do not try the other Unicode spelling if the grant has shapes. Such a grant covers only certain kinds of records, and
 	// files.ServeOnlyGrantedShapes selects the files of those records by exact name.
 	if err == nil && len(p.Shapes) == 0 {
-		at, err = files.ResolveUnicodeName(c.r.Context(), h.backend, at)
+		at, err = files.FindStoredUnicodeSpelling(c.r.Context(), h.backend, at)
 	}
 	if err != nil {
 		return err
@@ -222,7 +222,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 			"and the vault chooses the file's name")
 	}
 
-	fileName, err := files.GenerateRecordFileName(c.r.URL.Query(), a.Row.Content.Permission)
+	fileName, err := files.GenerateAppendedFileName(c.r.URL.Query(), a.Row.Content.Permission)
 	if err != nil {
 		return err
 	}

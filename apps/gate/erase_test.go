@@ -240,7 +240,7 @@ func TestPurgeDoesNotDeleteReassignedFolder(t *testing.T) {
 	})
 }
 
-func TestErasingCompanyAsCustomerKeepsItsGranteeReceipts(t *testing.T) {
+func TestErasingCompanyFolderKeepsGrantsGivenToCompany(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		ctx := t.Context()

@@ -165,7 +165,7 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 
 // CountChanges adds the pending file changes to the grant feed's totals. A change stays pending if the gate cannot yet decide
 // whether the company has access.
-func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.ProcessAllPendingChanges(ctx) }
+func (g *Gate) CountChanges(ctx context.Context) error { return g.feed.CountAllPendingFileChanges(ctx) }
 
 // CustomerID returns the passport of the i-th customer that AddCustomers creates.
 func CustomerID(i int) registry.ID {

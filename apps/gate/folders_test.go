@@ -440,7 +440,7 @@ func TestProviderCanManageFoldersAndFiles(t *testing.T) {
 
 // A struct tag cannot refer to a constant, so this test checks that the tags of Settings match registry.MaxStrands and
 // proof.MaxAge.
-func TestSettingsTagsMatchRegistryConstants(t *testing.T) {
+func TestLimitsInStructTagsMatchRegistryConstants(t *testing.T) {
 	s := settingtag.WithDefaults(gate.Settings{Outage: proof.MaxAge})
 	if err := s.Validate(); err != nil || s.Places != registry.MaxStrands {
 		t.Errorf("got %d places and %v, want %d places, and an outage of proof.MaxAge to be valid", s.Places, err, registry.MaxStrands)

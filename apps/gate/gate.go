@@ -109,7 +109,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	// Upgrade the store if it has the old format, in which the secret for access tokens never expires. A failure, such as a full
 	// disk, must not keep the gate from serving. Continuing is safe, because the gate never accepts such a secret, and retries
 	// the upgrade in the background.
-	if err := g.secrets.PersistSecretRevocation(ctx); err != nil {
+	if err := g.secrets.RevokeAfterKeyTheft(ctx); err != nil {
 		c.Log.Warn("the store's format is not raised yet, so the gate tries again in the background", "error", err)
 	}
 
@@ -136,7 +136,7 @@ func (g *Gate) openStore(ctx context.Context) (rows.Identity, error) {
 
 	// A marker file beside the journal identifies the store that the gate used last. A different store is accepted only if it has
 	// all of the previous store's data.
-	marker, err := rollback.ReadMarkerFileOfJournal(j)
+	marker, err := rollback.ReadOrInferMarker(j)
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)

@@ -172,7 +172,7 @@ func TestGrantFeedIncludesOnlyChangesToGrantedFiles(t *testing.T) {
 	})
 }
 
-func TestGrantFeedDelaysRevocationByAtMostOnePage(t *testing.T) {
+func TestGrantFeedListsRevocationAheadOfQueuedChanges(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		var last *grant.Grant

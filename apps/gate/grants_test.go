@@ -353,7 +353,7 @@ func TestRevocationAbortsDownloadWithinOneChunk(t *testing.T) {
 }
 
 // Gates that share a store also share the newest passport record that any of them has verified.
-func TestSiblingGatesShareVerifiedRecords(t *testing.T) {
+func TestGatesOnOneStoreShareVerifiedRecords(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		sibling := s.vault.StartAnotherGate()

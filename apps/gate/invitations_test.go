@@ -59,7 +59,7 @@ func (s *scene) redeem(p gatetest.Passport, code string, taken ...string) ([]vau
 	return p.SessionAt(s.vault).Redeem(s.Context(), vault.Redemption{Invitation: code, Taken: taken})
 }
 
-func TestInvitationListIsCheckedRowByRow(t *testing.T) {
+func TestInvitationBatchRejectsOnlyInvalidRequests(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1/x", "a/10", "a/2/x", "a/3", "b/1")
 		must(s.vault.Gate.AssignFolder(t.Context(), s.alice.ID, "mail", "b/1"))
@@ -130,7 +130,7 @@ func TestFolderIsReleasedWhenItsInvitationEnds(t *testing.T) {
 	})
 }
 
-func TestInvitationBatchWithRecoverIssuesNoNewCodes(t *testing.T) {
+func TestRecoveringInvitationCodesIssuesNoNewOnes(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1", "a/2")
 		issued, lost := requestFor("1", "a/1"), requestFor("2", "a/2")
@@ -182,7 +182,7 @@ func TestRedeemedInvitationGivesAccessToExistingFiles(t *testing.T) {
 
 // When a 0.21.0 wallet creates a folder, it sends along any invitation code that it has. If that invitation names existing
 // folders, the gate must reject the request, even if invitations are optional.
-func TestInvitationWithFoldersCannotCreateNewFolder(t *testing.T) {
+func TestFolderCreationRejectsInvitationToExistingFolders(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFolderScene(t, "a/1")
 		code := s.inviteTo("anna", "a/1").Code

@@ -204,7 +204,7 @@ func (noCountry) Registry(context.Context, registry.Country) (resolver.Registry,
 	return resolver.Registry{}, &resolver.Error{Kind: resolver.Untrusted}
 }
 
-func TestEraseDoesNotWaitForUntrustedCountry(t *testing.T) {
+func TestEraseFinishesIfHoldersRegistryIsUntrusted(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.giveGrant(nil)

@@ -13,15 +13,15 @@ import (
 // the ID itself, because both are kept after a customer is erased.
 func PassportAlias(passport registry.ID) string { return rows.PassportAlias(passport) }
 
-// aliasHandler is a slog.Handler that replaces DIDs in the attributes "error" and "row" with their aliases.
-type aliasHandler struct {
+// didRedactingHandler is a slog.Handler that replaces DIDs in the attributes "error" and "row" with their aliases.
+type didRedactingHandler struct {
 	slog.Handler
 	provider registry.ID // the one DID that is not replaced
 }
 
 var identifierPattern = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]+`)
 
-func (h aliasHandler) Handle(ctx context.Context, r slog.Record) error {
+func (h didRedactingHandler) Handle(ctx context.Context, r slog.Record) error {
 	clean := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 	for a := range r.Attrs {
 		if a.Key == "error" || a.Key == "row" {
@@ -32,7 +32,7 @@ func (h aliasHandler) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, clean)
 }
 
-func (h aliasHandler) replace(id string) string {
+func (h didRedactingHandler) replace(id string) string {
 	if id == string(h.provider) {
 		return id
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // An orphan is stored content that no row refers to, for example after the rows are restored from an older backup.
-// TestStoreSafetyRulesApplyToEachBackend runs this file's check functions on each kind of store.
+// TestDataLossSafeguardsWorkOnEachBackend runs this file's check functions on each kind of store.
 
 // storedFiles lists what is really stored, regardless of the rows: the contents of blobs, or the file names at an upstream. It
 // omits a.txt, which the scene puts in every folder.
@@ -153,7 +153,7 @@ func checkReplayedEraseRemovesOrphans(s storeScene) {
 
 // The upstream denies access to everything except Alice's folder. Erasing Alice still works, and only the search for orphans
 // fails.
-func TestEraseNeedsAccessOnlyToCustomersFolder(t *testing.T) {
+func TestEraseSucceedsIfUpstreamAllowsOnlyCustomerFolder(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		root := t.TempDir()
 		dav := webDAV(root)

@@ -82,7 +82,7 @@ func auditedScene(t *testing.T) (*scene, *auditedTransport) {
 
 // During a registry outage, the gate relies on its last proof of a record. That proof may be up to 5 minutes old for creating
 // anything, an hour old for reading under a grant, and a day old for revoking.
-func TestAccessIsLimitedByProofAgeDuringOutage(t *testing.T) {
+func TestRegistryOutageRestrictsAccessInStages(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]transportFault{
 		"the auditor is away": func(w http.ResponseWriter, present, _ []byte) { _, _ = w.Write(present) },

@@ -108,7 +108,7 @@ func checkDumpLosesNoFile(s storeScene, dump func() gate.Config) {
 	s.wantWarning(s.startIdleGate(s.vault.Config), "lacks writes", true)
 }
 
-func TestDumpOfRestoredGateHasItsOwnTimeline(t *testing.T) {
+func TestCloneOfRestoredDatabaseGetsNewTimeline(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		w := gatetest.NewForSynctest(t)
 		s := storeSceneIn(w, w.CreateMissingStores)

@@ -27,7 +27,7 @@ func (r *replicatedRows) Update(ctx context.Context, fn func(storage.Tx) error) 
 	return storage.ErrUnavailable
 }
 
-func TestRetriedRevocationFailsWhileStandbyIsDown(t *testing.T) {
+func TestRevocationIsNotAcknowledgedUntilReplicated(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		file := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { file.Close() })

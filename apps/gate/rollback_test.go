@@ -15,7 +15,7 @@ import (
 
 // Each gate keeps a journal outside the shared store, and replays it after a rollback. Here a file was undeleted at gate "b",
 // which is now stopped. Only the journal of gate "b" records the undelete, so gate "a" must postpone purging the file.
-func TestPurgeAfterRollbackWaitsForStoppedGate(t *testing.T) {
+func TestRollbackPostponesTrashPurgeIfJournalIsMissing(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
 			s := newJournalScene(t, nil)

@@ -221,7 +221,7 @@ func TestPagedListingIncludesOnlyGrantedFiles(t *testing.T) {
 }
 
 // An open grant lets anyone read without a token, but only the shapes and months that the grant names.
-func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
+func TestGrantToAnyoneExposesOnlyGrantedFiles(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
@@ -242,7 +242,7 @@ func TestOpenGrantIsLimitedToItsShapes(t *testing.T) {
 	})
 }
 
-func TestSuccessorGrantCannotAddShapes(t *testing.T) {
+func TestReplacementGrantCannotWidenAccess(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		old := s.giveGrant(limitToShapes)

@@ -155,10 +155,10 @@ func claimStore(ctx context.Context, s rows.Store, c Config, journal string) (st
 			t.Put(rows.KeyGate, storeRow)
 			// Add this gate to the store's owners. If the store was restored, the gate still cannot delete files, because the row
 			// at rows.KeyCopy forbids deletions at all gates.
-			rollback.PutStoreOwners(t, storeRow.StoreID(), journal, rollback.DatabaseCopyName(t, storeRow.StoreID()))
+			rollback.PutStoreOwners(t, storeRow.StoreID(), journal, rollback.PromotedDatabaseCopyName(t, storeRow.StoreID()))
 		}
 
-		ownership.PromoteIfMigrated(t, storeRow.StoreID(), journal)
+		ownership.PromoteStoreIfMigrated(t, storeRow.StoreID(), journal)
 		ownership.DetectAndFlagCopiedStore(t, storeRow.StoreID(), journal, lastHeartbeat)
 		t.Get(rows.KeyIdentity, &last)
 		return nil

@@ -47,7 +47,7 @@ var storeRules = map[string]func(storeScene){
 
 // A gate refuses to start on stores that would silently lose or hide its customers' data, and a restore never brings back erased
 // data. Each rule runs twice: with the files in a directory, and with the files at an upstream WebDAV server.
-func TestStoreSafetyRulesApplyToEachBackend(t *testing.T) {
+func TestDataLossSafeguardsWorkOnEachBackend(t *testing.T) {
 	t.Parallel()
 	for name, rule := range storeRules {
 		for _, files := range []string{"directory", "upstream"} {

@@ -53,7 +53,7 @@ func (s *scene) wantToken(token string, status int) {
 	s.equal("HTTP status", answer.StatusCode, status)
 }
 
-func TestNewStoreRejectsPermanentTokenSecret(t *testing.T) {
+func TestNewGateRejectsTokensSignedWithLegacySecret(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newJournalScene(t, nil)
 		s.equal("store format", formatOf(s.scene, s.rows), 3)

@@ -384,7 +384,7 @@ func TestMoveWaitsForSlowUpstreamCheck(t *testing.T) {
 }
 
 // Deleting a small folder runs only the quick upstream test. The gate must still run the full test before a large folder moves.
-func TestLargeMoveRequiresFullUpstreamCheck(t *testing.T) {
+func TestLargeMoveIsRefusedIfUpstreamTruncatesListings(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s, server := newContractScene(t, stopsAt1000, true)
 		other := must(s.holder().Place(t.Context(), "other", ""))

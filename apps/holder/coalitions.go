@@ -38,7 +38,7 @@ func (co *Coalitions) FetchOfferAndQuestions(ctx context.Context, coalitionID re
 	if err != nil {
 		return nil, err
 	}
-	return compare.FetchCoalition(ctx, transport, coalitionID, company, co.device.now())
+	return compare.DiscoverCoalition(ctx, transport, coalitionID, company, co.device.now())
 }
 
 // SubmitAnswer writes the holder's answer to the strand reserved for this coalition. After confirmation, it grants the coalition

@@ -54,7 +54,7 @@ func (ex *Exporter) commit(ctx context.Context, e *export) error {
 		lack = written.FindMissingData(older, deleted)
 		incomplete := e.optional && e.gaps != nil
 		switch {
-		case incomplete && lack.What != "" && older.Contains(ctx, written):
+		case incomplete && lack.What != "" && older.IsIntactSupersetOf(ctx, written):
 			return outfile.CheckResult{}, fmt.Errorf("the existing copy %s was not replaced. The new copy was discarded, "+
 				"since it adds nothing and is incomplete: %w", e.path, e.gaps)
 		case lack.Lost:

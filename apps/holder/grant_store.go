@@ -43,10 +43,10 @@ type grantFile[R any] struct {
 	Receipts R             `json:"receipts"`
 }
 
-// endings is a list of the receipts that end a grant. Decoding it from JSON discards all other receipts as they are read.
-type endings []*grant.Receipt
+// endingReceipts is a list of the receipts that end a grant. Decoding it from JSON discards all other receipts as they are read.
+type endingReceipts []*grant.Receipt
 
-func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
+func (e *endingReceipts) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if dec.PeekKind() != '[' {
 		return json.UnmarshalDecode(dec, new([]string)) // the value is not an array, so this call fails unless the value is null
 	}
@@ -110,7 +110,7 @@ func (st *grantStore) open() error {
 		}
 
 		path := walletdir.FilePath(st.device.Wallet.Dir, "grants", entry.Name())
-		var file grantFile[endings]
+		var file grantFile[endingReceipts]
 		if err := walletdir.ReadJSONStreaming(path, &file, &file.V); err != nil {
 			return err
 		}

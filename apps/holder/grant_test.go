@@ -9,7 +9,7 @@ import (
 
 // The prompt for a grant of identity links (attested facts, such as a phone number) must not suggest that the company gets the
 // whole strand of links.
-func TestPromptForIdentityLinkDoesNotOfferWholeStrand(t *testing.T) {
+func TestIdentityLinkPromptSaysOnlyListedDataIsShared(t *testing.T) {
 	for strand, want := range map[string]string{"health": "for your health at Vault.", LinksStrand: "for only what is listed"} {
 		linksOnly := strand == LinksStrand
 		lines := inWords("Shop asks", []string{strand}, "Vault", grant.Words{}, linksOnly)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry/walletdir"
 )
 
-func TestRestoreIsSuggestedOnlyForMissingKeyFile(t *testing.T) {
+func TestKeyReadErrorAdvisesRestoreOnlyIfFileIsMissing(t *testing.T) {
 	for refusal, wantAdvice := range map[syscall.Errno]bool{syscall.ENOENT: true, syscall.EMFILE: false, syscall.EACCES: false} {
 		dev := &Device{Wallet: &wallet.Wallet{Dir: wallet.Dir(t.TempDir())}}
 		dev.ReadKey = func(path string) (none jws.PrivateKey, _ error) {

@@ -125,7 +125,7 @@ func TestMoveRenamesOutdatedCopyIfSourceIsDamaged(t *testing.T) {
 	})
 }
 
-func TestMoveRepairsDamagedCopyAfterPassportUpdate(t *testing.T) {
+func TestMoveRecopiesFileDamagedAtNewVault(t *testing.T) {
 	afterFirstCopy(t, func(m moveFixture) {
 		m.swapped = true
 		m.damage(m.target, "f")

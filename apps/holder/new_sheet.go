@@ -56,7 +56,7 @@ func (n *PendingRecoverySheet) open(rec *record) (err error) {
 	if n.Saved.Passport != passport {
 		return n.refuse("is the sheet of another passport, " + string(n.Saved.Passport))
 	}
-	if n.key, err = n.Saved.UncheckedPrivateKey(); err != nil {
+	if n.key, err = n.Saved.DerivePrivateKey(); err != nil {
 		n.settled = true
 		return fmt.Errorf("the new sheet in %s: %w", n.File, err)
 	}

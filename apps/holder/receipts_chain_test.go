@@ -22,7 +22,7 @@ func receiptAfter(prev, seq uint64, event grant.Event) *grant.Receipt {
 
 // A gap in a grant's receipts may hide an access, so it is an error. If the vault has lost the receipts or is unreachable, the
 // gap causes only a warning.
-func TestUnexplainedReceiptGapIsAnError(t *testing.T) {
+func TestReceiptGapIsAnErrorUnlessVaultLostData(t *testing.T) {
 	granted := &grant.Receipt{Name: "0", ReceiptContent: grant.ReceiptContent{Event: grant.EventGranted}}
 	read1 := receiptAfter(0, 1, grant.EventRead)
 	read2 := receiptAfter(1, 2, grant.EventRead)

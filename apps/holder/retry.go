@@ -32,15 +32,15 @@ func (dev *Device) RetryOnTemporaryError(ctx context.Context, sendRequest func()
 	return retry.Run(ctx, retry.Policy{For: max(dev.RetryTimeout, dev.StallLimit), If: temporary}, sendRequest)
 }
 
-// retrying is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be replayed.
-type retrying struct {
+// retryTransport is an http.RoundTripper that retries like Device.RetryOnTemporaryError, if the request's body can be replayed.
+type retryTransport struct {
 	next   http.RoundTripper
 	device *Device
 }
 
 // send retries a GET once if the connection breaks during the response header. With many small files, most breaks happen there.
 // Nothing else covers this case: net/http retries only if no byte has arrived, and a download resumes only within the body.
-func (t retrying) send(r *http.Request) (*http.Response, error) {
+func (t retryTransport) send(r *http.Request) (*http.Response, error) {
 	if r.Method != http.MethodGet {
 		return t.next.RoundTrip(r)
 	}
@@ -54,7 +54,7 @@ func (t retrying) send(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-func (t retrying) RoundTrip(r *http.Request) (answer *http.Response, err error) {
+func (t retryTransport) RoundTrip(r *http.Request) (answer *http.Response, err error) {
 	if r.Body != nil && r.GetBody == nil {
 		return t.send(r)
 	}

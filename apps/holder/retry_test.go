@@ -12,13 +12,13 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// refusing responds to the first request with 503 and the configured cause, and to later requests with 404.
-type refusing struct {
+// failOnceTransport responds to the first request with 503 and the configured cause, and to later requests with 404.
+type failOnceTransport struct {
 	cause cause.Cause
 	tries int
 }
 
-func (g *refusing) RoundTrip(r *http.Request) (*http.Response, error) {
+func (g *failOnceTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	status, reason, why := http.StatusNotFound, vault.NotFound, cause.Cause("")
 	g.tries++
 	if g.tries == 1 {
@@ -46,10 +46,10 @@ func TestRetriedWriteStillReportsUnknownOutcome(t *testing.T) {
 		{http.MethodGet, "", ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			gate := &refusing{cause: c.first}
+			gate := &failOnceTransport{cause: c.first}
 			r := httptest.NewRequestWithContext(t.Context(), c.method, "https://vault.example/s/a.txt", nil)
 			r.Body = nil
-			answer, err := retrying{gate, &Device{RetryTimeout: time.Minute}}.RoundTrip(r)
+			answer, err := retryTransport{gate, &Device{RetryTimeout: time.Minute}}.RoundTrip(r)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -42,7 +42,7 @@ func (s *Server) openWithProbes(ctx context.Context, open OpenAppFunc) (*AppHook
 			server.WriteText(w, http.StatusServiceUnavailable, starting.Error())
 		})
 		probes := s.NewProbeHandler(readiness.Operator, nil, scrape)
-		probes.Checks = func() readiness.CheckList { return readiness.CheckList{readiness.Fail.Check("serving", starting)} }
+		probes.Checks = func() readiness.CheckList { return readiness.CheckList{readiness.Fail.NewCheck("serving", starting)} }
 		_ = httpservice.ServeUntilCancelled(opening, httpservice.NewHTTPServer(probes, s.Log), l, 0, s.Log) // a failure is not fatal
 	})
 	return open(ctx, s)

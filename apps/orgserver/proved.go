@@ -124,9 +124,9 @@ func (p *proved) admin(w http.ResponseWriter, r *http.Request) {
 func (p *proved) checks() readiness.CheckList {
 	parts := p.parts.Load()
 	if parts == nil {
-		return readiness.CheckList{readiness.Fail.Check("key", *p.waiting.Load())}
+		return readiness.CheckList{readiness.Fail.NewCheck("key", *p.waiting.Load())}
 	}
-	return append(parts.Checks(), readiness.Fail.Check("key"))
+	return append(parts.Checks(), readiness.Fail.NewCheck("key"))
 }
 
 // The run method waits until the signing key is verified. It then opens the application, and runs it until ctx is done.

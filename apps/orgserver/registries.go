@@ -61,7 +61,7 @@ func (r *TrustedRegistries) open(data string, metrics prometheus.Registerer, log
 // readiness level to report for a damaged cache (see server.Parts.FaultLevel).
 func (r *TrustedRegistries) checks(fault readiness.Severity) readiness.CheckList {
 	list := readiness.CheckList{
-		cmp.Or(fault, readiness.Fail).Check("cache", *r.damaged.Load()),
+		cmp.Or(fault, readiness.Fail).NewCheck("cache", *r.damaged.Load()),
 		readiness.Warn.NewCheckFromMessages("trust", r.File.Warnings()...),
 	}
 	return append(list, zonewatch.ReadinessChecks(r.zone, time.Now())...)

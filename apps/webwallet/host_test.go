@@ -163,7 +163,7 @@ func checkContentTypes(t *testing.T, h *Server) {
 }
 
 // staticImports follows imports and re-exports, even if they form a cycle. It skips dynamic imports, comments and strings.
-func TestImportScanFindsOnlyStaticImports(t *testing.T) {
+func TestJSImportScanSkipsDynamicImportsAndComments(t *testing.T) {
 	got := staticImports(map[string][]byte{
 		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +
 			"export const lazy = () => import('./lazy.js');\nexport const name = './no.js';\n"),

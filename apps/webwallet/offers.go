@@ -33,14 +33,14 @@ func (h *Server) listOffers(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery != "" {
 		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)
 	}
-	h.offers.Load().serve(patientWriter{w}, r)
+	h.offers.Load().serve(deadlineExtendingWriter{w}, r)
 	return nil
 }
 
-// patientWriter extends the write deadline on each write. A long list takes minutes on a slow link.
-type patientWriter struct{ http.ResponseWriter }
+// deadlineExtendingWriter extends the write deadline on each write. A long list takes minutes on a slow link.
+type deadlineExtendingWriter struct{ http.ResponseWriter }
 
-func (w patientWriter) Write(p []byte) (int, error) {
+func (w deadlineExtendingWriter) Write(p []byte) (int, error) {
 	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Now().Add(wire.WriteTimeout)) // fails only for test recorders
 	return w.ResponseWriter.Write(p)
 }

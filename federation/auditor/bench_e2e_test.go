@@ -94,7 +94,7 @@ type benchCountry struct {
 func newBenchCountry(b *testing.B) *benchCountry {
 	c := &benchCountry{fixture: newFixture(b), trustFile: filepath.Join(b.TempDir(), "trust.txt")}
 	c.ledger = &ledger{random: rand.New(rand.NewPCG(1, 1)), timeline: c.TimelineNumber, now: time.Now().UnixMilli()}
-	c.view = c.SealAndSnapshot().WithLeaves(nil)
+	c.view = c.SealAndSnapshot().WithReplacedLog(nil)
 	return c
 }
 
@@ -120,7 +120,7 @@ func (c *benchCountry) publish() {
 func (c *benchCountry) restore(backup rogue.Snapshot) {
 	c.Registry = c.RestoreFromBackup(c.Registry)
 	c.ledger = &ledger{timeline: c.TimelineNumber, leaves: slices.Clone(backup.Leaves)}
-	c.view = c.SealAndSnapshot().WithLeaves(c.ledger.leaves)
+	c.view = c.SealAndSnapshot().WithReplacedLog(c.ledger.leaves)
 }
 
 func (c *benchCountry) command(p *program, flags ...string) *exec.Cmd {

@@ -73,7 +73,7 @@ func TestLostEntriesAreCountedAfterRestore(t *testing.T) {
 
 // FindLostEntries needs the auditor's own copy of the former log. It leaves LostEntries.Former empty if the auditor never audited
 // that log, and fails if the copy is truncated.
-func TestLossCannotBeCountedWithoutFormerLog(t *testing.T) {
+func TestCountingLostEntriesNeedsLogFromBeforeRestore(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.restore(f.Registry)

@@ -86,7 +86,7 @@ func (h *history) grow() {
 }
 
 func (h *history) audit() error {
-	h.node.SetHandler(h.SealAndSnapshot().WithLeaves(h.leaves))
+	h.node.SetHandler(h.SealAndSnapshot().WithReplacedLog(h.leaves))
 	return h.AuditPublishedCheckpoints(h.Context())
 }
 

@@ -132,7 +132,7 @@ func TestStateRewindRecoversFromFullDisk(t *testing.T) {
 			// Make the auditor create the new log's files first, by serving the checkpoint but no tiles.
 			h.node.SetHandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path == wire.PathCheckpoint {
-					h.SealAndSnapshot().WithLeaves(h.leaves).ServeHTTP(w, r)
+					h.SealAndSnapshot().WithReplacedLog(h.leaves).ServeHTTP(w, r)
 				}
 			})
 			if err := h.AuditPublishedCheckpoints(t.Context()); !errors.Is(err, registry.Unavailable) {
@@ -196,7 +196,7 @@ func TestTransientRewindErrorOmitsRecoveryAdvice(t *testing.T) {
 }
 
 // An auditor of the whole zone keeps all countries' logs in one data directory, so the corrupt log may be another country's.
-func TestFormerLogIsFoundEvenIfAnotherIsCorrupt(t *testing.T) {
+func TestPreRestoreLogIsFoundDespiteUnrelatedCorruptLog(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.expectAudit(f.SealAndSnapshot(), nil, "")

@@ -97,7 +97,7 @@ func TestMissingStateIsBuiltFromTheLeaves(t *testing.T) {
 
 // Deleting auditedFile is the documented way to restart an audit. The state is then ahead of the audit, which must not be
 // reported as damage.
-func TestDeletingAuditedFileIsNotReportedAsDamage(t *testing.T) {
+func TestManualAuditResetIsNotReportedAsDamage(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.AppendFillerLeaves(2 * tileWidth)
@@ -269,7 +269,7 @@ func TestRepairAcceptsOnlyLeavesThatWereAudited(t *testing.T) {
 
 	swapped := slices.Clone(v.Leaves)
 	slices.Reverse(swapped[10:20])
-	f.node.SetHandler(v.WithLeaves(swapped))
+	f.node.SetHandler(v.WithReplacedLog(swapped))
 
 	err := f.RecheckStoredLeaves(t.Context())
 	if !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "differ from the audited ones") {

@@ -123,7 +123,7 @@ func (p *cosigning) checks() readiness.CheckList {
 	}
 
 	list := append(zonewatch.ReadinessChecks(z.follower, time.Now()),
-		readiness.Fail.Check("zone", noZone),
+		readiness.Fail.NewCheck("zone", noZone),
 		readiness.Warn.NewConditionalCheck("zone-key", z.unused.Load(), unusedKey),
 		readiness.Fail.NewConditionalCheck("disk", diskErr != nil,
 			"the data directory is full or cannot be written, so nothing new is cosigned: "+errtext.PublicCauseOrLogHint(diskErr)),

@@ -38,7 +38,7 @@ func TestAuditorIsUnreadyOnlyForLocalFileErrors(t *testing.T) {
 }
 
 // A witness with no log to cosign is normally misconfigured. The exception is the witness of the only active country.
-func TestWitnessMayBeIdleOnlyInSingleCountryZone(t *testing.T) {
+func TestWitnessMayHaveNoLogsOnlyInSingleCountryZone(t *testing.T) {
 	country := func(key string) federation.Country {
 		return federation.Country{Status: federation.Period{Status: federation.Active}, Cosigner: federation.Cosigner{Key: key}}
 	}

@@ -41,7 +41,7 @@ func newTransport(r route) http.RoundTripper {
 	t.Proxy = nil // r.dial handles the proxy
 	t.DialContext = r.dial
 	t.MaxIdleConnsPerHost = 32
-	return httpsOnly{outbound.WrapWithFailover(t)}
+	return httpsOnlyTransport{outbound.WrapWithFailover(t)}
 }
 
 // newDialer returns a dialer that refuses addresses that are not public.
@@ -63,13 +63,13 @@ func newDialer() *net.Dialer {
 // ErrNotHTTPS is returned by this package's transports for a URL whose scheme is not https.
 var ErrNotHTTPS = errors.New("the address must begin with https://")
 
-// httpsOnly is a transport that rejects all schemes but https.
-type httpsOnly struct{ next http.RoundTripper }
+// httpsOnlyTransport is a transport that rejects all schemes but https.
+type httpsOnlyTransport struct{ next http.RoundTripper }
 
 // CloseIdleConnections lets http.Client.CloseIdleConnections reach the wrapped transport.
-func (t httpsOnly) CloseIdleConnections() { outbound.CloseIdleConnections(t.next) }
+func (t httpsOnlyTransport) CloseIdleConnections() { outbound.CloseIdleConnections(t.next) }
 
-func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t httpsOnlyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme == "https" {
 		return t.next.RoundTrip(r)
 	}

@@ -19,7 +19,7 @@ func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	local := outbound.NewTransport(nil)
 	local.Proxy = nil
 	local.DialContext = outbound.NewDialContextFunc(dialer)
-	return withLocalhost{next, local}
+	return localhostTransport{next, local}
 }
 
 // onlyLoopback is a net.Dialer.Control that refuses all but loopback addresses. A DNS server can resolve localhost to
@@ -31,12 +31,12 @@ func onlyLoopback(_, address string, _ syscall.RawConn) error {
 	return nil
 }
 
-type withLocalhost struct {
+type localhostTransport struct {
 	next  http.RoundTripper
 	local *http.Transport
 }
 
-func (t withLocalhost) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t localhostTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme == "http" && r.URL.Hostname() == "localhost" && r.URL.Port() != "" {
 		return t.local.RoundTrip(r)
 	}
@@ -44,7 +44,7 @@ func (t withLocalhost) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // CloseIdleConnections closes the idle connections of both transports. http.Client.CloseIdleConnections calls it.
-func (t withLocalhost) CloseIdleConnections() {
+func (t localhostTransport) CloseIdleConnections() {
 	t.local.CloseIdleConnections()
 	(&http.Client{Transport: t.next}).CloseIdleConnections()
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // The guarded transport refuses loopback. WithLocalhost allows the name localhost, but still no literal address.
-func TestLocalhostIsAllowedOnlyByName(t *testing.T) {
+func TestLocalhostTransportAllowsNameButNotLoopbackIP(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()

@@ -120,7 +120,7 @@ func TestProxyIsAskedOnlyForPublicAddresses(t *testing.T) {
 
 // With byName, the proxy gets the host's name, so no local DNS is needed. Literal private addresses and plain HTTP are still
 // refused. wantConnect is the target of CONNECT, or "" for none.
-func TestProxyByNameWorksWithoutDNS(t *testing.T) {
+func TestProxyResolvesHostNamesOnlyIfConfigured(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	t.Cleanup(server.Close)

@@ -171,7 +171,7 @@ func (k *keeper) checks() readiness.CheckList {
 	if err := *k.failure.Load(); err != nil {
 		return readiness.CheckList{readiness.Fail.NewCheckFromMessages("signing", "the root zone cannot be signed: "+errtext.PublicCauseOrLogHint(err))}
 	}
-	return readiness.CheckList{readiness.Fail.Check("signing"), readiness.Warn.NewCheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
+	return readiness.CheckList{readiness.Fail.NewCheck("signing"), readiness.Warn.NewCheckFromMessages("zone-expiry", k.follower.Zone().Warnings(k.Now())...)}
 }
 
 func (k *keeper) handler() http.Handler {

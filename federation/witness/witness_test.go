@@ -68,7 +68,7 @@ func (w *Witness) post(t *testing.T, body []byte, status int) *httptest.Response
 // In each case, the witness has already cosigned one checkpoint (the variable "first"), and receives one more request.
 // WitnessRequest(n) builds a request with a consistency proof from the old size n. A rejected request must leave the stored
 // checkpoint unchanged.
-func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
+func TestAddCheckpointStatusCodesFollowC2SPSpec(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	fork := r.Fork()
@@ -160,7 +160,7 @@ func TestAddCheckpointReturnsSpecifiedHTTPStatuses(t *testing.T) {
 }
 
 // The witness also cosigns logs that are not registries. They may have any origin, and extension lines in their checkpoints.
-func TestWitnessCosignsGenericLog(t *testing.T) {
+func TestWitnessCosignsNonRegistryLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	r.Origin = "example.com/behind-the-sofa"
@@ -172,7 +172,7 @@ func TestWitnessCosignsGenericLog(t *testing.T) {
 
 	// A checkpoint of size 0 must have the root of the empty tree.
 	w.post(t, []byte("old 0\n\n"+r.SignNote(proof.Checkpoint{Origin: r.Origin, Root: v.Root}.Text())), 422)
-	w.post(t, v.WithLeaves(nil).WitnessRequest(0).Bytes(), 200)
+	w.post(t, v.WithReplacedLog(nil).WitnessRequest(0).Bytes(), 200)
 
 	// A request from size 0 must have no proof.
 	signed := r.SignNote(v.Text() + "an extension line\n")

@@ -76,7 +76,7 @@ func TestRequestIsRetriedOnlyIfItHadNoEffect(t *testing.T) {
 
 				err := client.Call(t.Context(), c.method, "/", nil, nil)
 				if n := requests.Load(); n == 0 || (n > 1) != c.repeated || WasRetried(err) != c.repeated {
-					t.Errorf("the server got %d requests, and Repeated is %t: want a repetition: %t", n, WasRetried(err), c.repeated)
+					t.Errorf("the server got %d requests, and WasRetried is %t: want a repetition: %t", n, WasRetried(err), c.repeated)
 				}
 				if !errors.Is(err, registry.Unavailable) || (cause.Of(err) == cause.OutcomeUnknown) != c.unknown {
 					t.Errorf("got %v with the cause %q, want the kind unavailable, and outcome-unknown: %t",

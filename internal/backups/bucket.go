@@ -156,7 +156,7 @@ func (b *bucket) explain(action, name string, err error) error {
 		return fmt.Errorf("%s. The bucket does not exist: check backup-dir and backup-endpoint, or create it", failed)
 	}
 
-	if advice := b.client.ExplainError(err, err); advice.Error() != err.Error() {
+	if advice := b.client.DiagnoseRejectedRequest(err, err); advice.Error() != err.Error() {
 		return fmt.Errorf("%s: %w", failed, advice)
 	}
 	return errors.New(failed)

@@ -63,7 +63,7 @@ func (d *download) Read(p []byte) (int, error) {
 		case d.offset > d.start: // the connection broke after it had made progress
 			continue
 		case substituteWorks:
-			return 0, postponedError{d.explain(err)}
+			return 0, abandonedReadError{d.explain(err)}
 		}
 
 		if wait.pause(d.ctx, err) {
@@ -71,7 +71,7 @@ func (d *download) Read(p []byte) (int, error) {
 			continue
 		}
 		if d.probeSubstitute() {
-			return 0, postponedError{d.explain(err)}
+			return 0, abandonedReadError{d.explain(err)}
 		}
 		return 0, d.explain(err)
 	}

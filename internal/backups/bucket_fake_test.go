@@ -64,7 +64,7 @@ func TestNotFoundFromProxyIsTreatedAsOutage(t *testing.T) {
 	})
 }
 
-func TestPartSizeLeavesRoomForFileToDouble(t *testing.T) {
+func TestUploadPartSizeAllowsTwiceExpectedFileSize(t *testing.T) {
 	for expected, want := range map[int64]int64{0: 8 << 20, 30e9: 8 << 20, 500e9: 96 << 20} {
 		if got := partSize(expected); got != want || got*s3.MaxParts < 2*expected {
 			t.Errorf("partSize(%d) = %d, want %d", expected, got, want)

@@ -146,7 +146,7 @@ func TestDownloadDistinguishesCorruptObjectFromThrottling(t *testing.T) {
 		}
 		next.ServeHTTP(w, r)
 	})
-	if _, err := read(); !IsAbandonedRead(err) {
+	if _, err := read(); !IsAbandonedForSubstitute(err) {
 		t.Errorf("a rotten object gives %v: expected that it is given up for its substitute", err)
 	}
 }

@@ -194,17 +194,17 @@ func (u *upload) request(limit time.Duration, do func(_ context.Context, alive f
 func partOf(data []byte, alive func()) s3.UploadPart {
 	sum := md5.Sum(data)
 	return s3.UploadPart{
-		SectionReader: io.NewSectionReader(watchedReader{bytes.NewReader(data), alive}, 0, int64(len(data))),
+		SectionReader: io.NewSectionReader(progressReader{bytes.NewReader(data), alive}, 0, int64(len(data))),
 		MD5:           base64.StdEncoding.EncodeToString(sum[:]),
 	}
 }
 
-type watchedReader struct {
+type progressReader struct {
 	next  io.ReaderAt
 	alive func()
 }
 
-func (r watchedReader) ReadAt(p []byte, offset int64) (int, error) {
+func (r progressReader) ReadAt(p []byte, offset int64) (int, error) {
 	r.alive()
 	return r.next.ReadAt(p, offset)
 }

@@ -3,6 +3,6 @@
 // parse backups, so the caller must verify them. The package reads no flags and prints nothing itself, but its messages name the
 // flags of cmd/dcann/internal/cli/backupflags.
 //
-// Start with Output.Save in output.go, and RestoreSelector.PlanRestore in choice.go. All I/O at a destination passes through
-// store.go.
+// Start with Output.SaveProgress in output.go, and RestoreSelector.PlanRestore in choice.go. All I/O at a destination passes
+// through store.go.
 package backups

@@ -116,7 +116,7 @@ func TestDiskFullErrorMentionsUnfinishedBackups(t *testing.T) {
 	}
 }
 
-func TestDiskFullErrorSaysTwoBackupsAreKept(t *testing.T) {
+func TestDiskFullErrorExplainsMinimumOfTwoBackups(t *testing.T) {
 	for keep, want := range map[int]bool{0: false, 1: true, 2: false} {
 		err := save(Output{Dir: t.TempDir(), Keep: keep, MinFree: 1 << 62}, sourceOf([]byte("rows"), Good, nil))
 		text := fmt.Sprint(err)

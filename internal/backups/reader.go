@@ -43,15 +43,15 @@ var ErrNoKey = Usagef("the backup is encrypted: give the file with its age key a
 // caller must not treat its data as lost.
 func IsAccessError(err error) bool { return errors.As(err, new(unreadableError)) }
 
-// postponedError means that a read was abandoned early because a substitute file is readable. The original file may still be
+// abandonedReadError means that a read was abandoned early because a substitute file is readable. The original file may still be
 // intact.
-type postponedError struct{ error }
+type abandonedReadError struct{ error }
 
-func (e postponedError) Unwrap() error { return e.error }
+func (e abandonedReadError) Unwrap() error { return e.error }
 
-// IsAbandonedRead reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the
+// IsAbandonedForSubstitute reports whether a read was abandoned in favour of a substitute file (see File.WithSubstitutes). If the
 // substitutes also fail, the caller should retry the original file with no substitutes set.
-func IsAbandonedRead(err error) bool { return errors.As(err, new(postponedError)) }
+func IsAbandonedForSubstitute(err error) bool { return errors.As(err, new(abandonedReadError)) }
 
 // readSaved reads the file's stored bytes, before decryption. It records a read error in r.failure, because the age library would
 // report that error as corruption.

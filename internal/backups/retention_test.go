@@ -203,7 +203,7 @@ func TestBackupWithoutTimelineIsKeptWithWarning(t *testing.T) {
 
 // The command normally advises the operator to remove an earlier timeline's backups. But if the server is empty, those backups
 // may be the only copy of its data.
-func TestBackupSuggestsRestoreIfServerIsEmpty(t *testing.T) {
+func TestBackupOfEmptyServerAdvisesRestoreNotCleanup(t *testing.T) {
 	m := &machine{t: t, data: t.TempDir(), dir: t.TempDir(), timeline: ownTimeline}
 	m.mustBackUp(1)
 

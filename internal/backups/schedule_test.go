@@ -22,7 +22,7 @@ func runDaily(t *testing.T, dir string, span time.Duration, backUp func(store fu
 	}
 
 	start := time.Now()
-	check(t, output.Run(ctx, func() error {
+	check(t, output.RunSchedule(ctx, func() error {
 		began = append(began, time.Since(start))
 		return backUp(store)
 	}, nil))
@@ -77,7 +77,7 @@ func TestIncrementalJobRunsDuringLongBackup(t *testing.T) {
 			runs++
 			return nil
 		}
-		check(t, output.Run(ctx, endlessBackup, incremental))
+		check(t, output.RunSchedule(ctx, endlessBackup, incremental))
 
 		if runs != 60 {
 			t.Errorf("the incremental job ran %d times in an hour, want 60", runs)

@@ -58,7 +58,7 @@ func (d *racingDraft) commit(name string) error {
 	return d.draft.commit(name)
 }
 
-func TestCommitRetriesWithNewNameAfterCollision(t *testing.T) {
+func TestBackupIsSavedUnderAnotherNameIfNameIsTaken(t *testing.T) {
 	dir := t.TempDir()
 	j := job{store: newDirectory(quiet, dir, 0)}
 	file, err := j.store.create(t.Context(), "backup", "", 0)

@@ -76,7 +76,7 @@ func FilesOf[T interface{ file() File }](items []T) (files []File) {
 func (f File) file() File { return f }
 
 // WithSubstitutes returns a copy of f with a list of substitutes: files that a restore could use instead of f. While a substitute
-// is readable, a failing download of f may be abandoned early, with an error for which IsAbandonedRead is true.
+// is readable, a failing download of f may be abandoned early, with an error for which IsAbandonedForSubstitute is true.
 func (f File) WithSubstitutes(substitutes []File) File {
 	f.substitutes = substitutes
 	return f

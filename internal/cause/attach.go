@@ -37,7 +37,7 @@ func (w *withCause) As(target any) bool { return ImplementErrorsAs(w.cause, targ
 // call that looks for another type.
 func ImplementErrorsAs(storedCause error, target any) bool {
 	switch target.(type) {
-	case *Cause, *remote:
+	case *Cause, *remoteCauseError:
 		return errors.As(storedCause, target)
 	}
 	return false

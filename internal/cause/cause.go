@@ -101,13 +101,13 @@ func FromRemoteCode(code string) error {
 	if Cause(code).Error() == "" {
 		return nil
 	}
-	return remote{Cause(code)}
+	return remoteCauseError{Cause(code)}
 }
 
-type remote struct{ cause Cause }
+type remoteCauseError struct{ cause Cause }
 
-func (r remote) Error() string { return r.cause.Error() }
-func (r remote) Unwrap() error { return r.cause }
+func (r remoteCauseError) Error() string { return r.cause.Error() }
+func (r remoteCauseError) Unwrap() error { return r.cause }
 
 // FromFormatArgs returns the most specific cause among those arguments that are errors, or nil if there is none. The result does
 // not wrap those errors. It records only the cause, and whether that cause came from FromRemoteCode.
@@ -122,7 +122,7 @@ func FromFormatArgs(args ...any) error {
 		}
 	}
 
-	if sent, ok := errors.AsType[remote](source); ok && sent.cause == found && ofSystem(source) != found {
+	if sent, ok := errors.AsType[remoteCauseError](source); ok && sent.cause == found && ofSystem(source) != found {
 		return sent
 	}
 	return found.ErrorOrNil()

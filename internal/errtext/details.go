@@ -21,20 +21,20 @@ func TextWithPrivateDetails(err error) string {
 
 // AddPrivateDetails adds details that only the operator may see, such as a host or a path. The returned error wraps err, and has
 // the same text. The details survive further wrapping with %w, but are lost if only the text is copied.
-func AddPrivateDetails(err error, details ...string) error { return &private{err, details} }
+func AddPrivateDetails(err error, details ...string) error { return &privateDetailsError{err, details} }
 
-type private struct {
+type privateDetailsError struct {
 	err     error
 	details []string
 }
 
-func (p *private) Error() string { return p.err.Error() }
-func (p *private) Unwrap() error { return p.err }
+func (p *privateDetailsError) Error() string { return p.err.Error() }
+func (p *privateDetailsError) Unwrap() error { return p.err }
 
 // PrivateDetails returns the details that AddPrivateDetails attached to err and to the errors that it wraps.
 func PrivateDetails(err error) (all []string) {
 	switch err := err.(type) {
-	case *private:
+	case *privateDetailsError:
 		return append(PrivateDetails(err.err), err.details...)
 	case interface{ Unwrap() error }:
 		return PrivateDetails(err.Unwrap())

@@ -202,7 +202,7 @@ func (reworded) Error() string   { return "other words" }
 func (r reworded) Unwrap() error { return r.error }
 
 // Monitoring systems match these public texts, so the test compares them exactly.
-func TestRealErrorsHaveStableCauseTexts(t *testing.T) {
+func TestPublicCauseTextsOfCommonErrorsAreStable(t *testing.T) {
 	for _, cases := range []func(*testing.T) []causeCase{fileErrors, tlsErrors, networkErrors, responseErrors, remoteErrors} {
 		for _, tc := range cases(t) {
 			if got := errtext.PublicCause(tc.err); got != tc.want || tc.err == nil {

@@ -27,7 +27,7 @@ var polled = []string{wire.PathLive, wire.PathReady, wire.PathMetrics}
 func LogAdminRequests(s *http.Server, log *slog.Logger) {
 	s.ReadTimeout = 0
 	s.WriteTimeout = 0
-	s.Handler = requestlog.Handler(&callLog{next: s.Handler, log: log}, log)
+	s.Handler = requestlog.Handler(&adminLogHandler{next: s.Handler, log: log}, log)
 	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, callerKey{}, callerOf(c))
 	}
@@ -35,7 +35,7 @@ func LogAdminRequests(s *http.Server, log *slog.Logger) {
 
 // AddLogAttrs adds key-value pairs to an admin request's log line. Only the handler's goroutine may call it.
 func AddLogAttrs(r *http.Request, keysAndValues ...any) {
-	if c, ok := r.Context().Value(callKey{}).(*call); ok {
+	if c, ok := r.Context().Value(callKey{}).(*adminCallRecorder); ok {
 		c.notes = append(c.notes, keysAndValues...)
 	}
 }
@@ -44,22 +44,22 @@ func AddLogAttrs(r *http.Request, keysAndValues ...any) {
 // Only the first error is kept. A handler can therefore record a brief error for the log, and then return a more detailed one to
 // the operator.
 func MarkRequestFailed(r *http.Request, err error) {
-	if c, ok := r.Context().Value(callKey{}).(*call); ok && c.failure == nil {
+	if c, ok := r.Context().Value(callKey{}).(*adminCallRecorder); ok && c.failure == nil {
 		c.failure = err
 	}
 }
 
-// MarkRequestPending makes the server log an admin request as "waiting", rather than as failed. Call it if the request ended
+// MarkRequestStillWaiting makes the server log an admin request as "waiting", rather than as failed. Call it if the request ended
 // before the event that it was waiting for, so that the client will repeat it.
-func MarkRequestPending(r *http.Request) {
-	if c, ok := r.Context().Value(callKey{}).(*call); ok {
+func MarkRequestStillWaiting(r *http.Request) {
+	if c, ok := r.Context().Value(callKey{}).(*adminCallRecorder); ok {
 		c.waiting = true
 	}
 }
 
 // MarkRequestUnauthorised records that an admin request was rejected because the caller is not the operator.
 func MarkRequestUnauthorised(r *http.Request) {
-	if c, ok := r.Context().Value(callKey{}).(*call); ok {
+	if c, ok := r.Context().Value(callKey{}).(*adminCallRecorder); ok {
 		c.stranger = true
 	}
 }
@@ -77,8 +77,8 @@ func callerOf(c net.Conn) []any {
 	return []any{"from", c.RemoteAddr().String()}
 }
 
-// The type call wraps an admin request's ResponseWriter, and collects the details for the request's log line.
-type call struct {
+// adminCallRecorder wraps an admin request's ResponseWriter, and collects the details for the request's log line.
+type adminCallRecorder struct {
 	http.ResponseWriter
 	status   int
 	notes    []any
@@ -87,16 +87,16 @@ type call struct {
 	stranger bool
 }
 
-func (c *call) Unwrap() http.ResponseWriter { return c.ResponseWriter }
+func (c *adminCallRecorder) Unwrap() http.ResponseWriter { return c.ResponseWriter }
 
-func (c *call) WriteHeader(status int) {
+func (c *adminCallRecorder) WriteHeader(status int) {
 	c.status = status
 	c.ResponseWriter.WriteHeader(status)
 }
 
 // outcome returns a request's outcome and the level at which to log it. The argument "returned" is false if the handler aborted
 // the connection.
-func (c *call) outcome(returned bool) (string, slog.Level) {
+func (c *adminCallRecorder) outcome(returned bool) (string, slog.Level) {
 	switch {
 	case c.waiting:
 		return "waiting", slog.LevelInfo
@@ -108,7 +108,7 @@ func (c *call) outcome(returned bool) (string, slog.Level) {
 	return "done", slog.LevelInfo
 }
 
-type callLog struct {
+type adminLogHandler struct {
 	next http.Handler
 	log  *slog.Logger
 
@@ -117,8 +117,8 @@ type callLog struct {
 	strangers requestlog.LogRateLimiter
 }
 
-func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c := &call{ResponseWriter: w, status: http.StatusOK}
+func (l *adminLogHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	c := &adminCallRecorder{ResponseWriter: w, status: http.StatusOK}
 	began := time.Now()
 	returned := false
 	isPolled := r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path)

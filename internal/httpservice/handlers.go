@@ -13,8 +13,8 @@ type HandlerTracker struct {
 	over    bool         // set by Shutdown; guarded by the "running" lock
 }
 
-// Run calls the "handle" callback and returns true. After Shutdown, Run skips the callback and returns false.
-func (h *HandlerTracker) Run(handle func()) bool {
+// RunUnlessShutDown calls the "handle" callback and returns true. After Shutdown, it skips the callback and returns false.
+func (h *HandlerTracker) RunUnlessShutDown(handle func()) bool {
 	h.running.RLock()
 	defer h.running.RUnlock()
 	if h.over {
@@ -24,10 +24,10 @@ func (h *HandlerTracker) Run(handle func()) bool {
 	return true
 }
 
-// Track wraps next so that each request goes through Run.
+// Track wraps next so that each request goes through RunUnlessShutDown.
 func (h *HandlerTracker) Track(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !h.Run(func() { next.ServeHTTP(w, r) }) {
+		if !h.RunUnlessShutDown(func() { next.ServeHTTP(w, r) }) {
 			panic(http.ErrAbortHandler) // a plain return would send an empty 200 response
 		}
 	})

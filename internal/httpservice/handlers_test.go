@@ -9,7 +9,7 @@ func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 	t.Parallel()
 	var h HandlerTracker
 	entered, leave := make(chan struct{}), make(chan struct{})
-	go h.Run(func() {
+	go h.RunUnlessShutDown(func() {
 		close(entered)
 		<-leave
 	})
@@ -33,7 +33,7 @@ func TestShutdownWaitsForRunningHandlers(t *testing.T) {
 
 	close(leave)
 	<-ended
-	if h.Run(func() { t.Error("a handler ran after the end") }) {
-		t.Error("Run after End = true, want false")
+	if h.RunUnlessShutDown(func() { t.Error("a handler ran after the end") }) {
+		t.Error("RunUnlessShutDown after Shutdown = true, want false")
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // When root is about to write a file in another user's directory, that user could replace the file with a symlink.
-func TestWritesDoNotFollowSymlinks(t *testing.T) {
+func TestLockAndTempFileWritesDoNotFollowSymlinks(t *testing.T) {
 	// Each key is the name of the file that its function writes. The test plants a link under that name.
 	tests := map[string]func(dir string) error{
 		"LOCK": func(dir string) error {

@@ -68,7 +68,7 @@ func load(q *agentQueue, a *slowAgent, pause, length time.Duration) *outcomes {
 	return o
 }
 
-func TestOverloadedAgentKeepsFullThroughput(t *testing.T) {
+func TestSSHAgentKeepsSigningAtFullRateUnderOverload(t *testing.T) {
 	for _, each := range []time.Duration{20 * time.Millisecond, 333 * time.Millisecond, 2 * time.Second, 4 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			q := newAgentQueue()

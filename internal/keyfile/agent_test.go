@@ -142,7 +142,7 @@ func TestSigningFailsUntilSSHAgentRecovers(t *testing.T) {
 	f.check(err)
 }
 
-func TestOversizedInputNeverReachesAgent(t *testing.T) {
+func TestOversizedMessageIsNotSentToSSHAgent(t *testing.T) {
 	f := newAgentFixture(t, jws.Ed25519) // no agent runs, so contacting it would give Unavailable
 	if _, err := f.key.Private.Sign(make([]byte, maxAgentInput+1)); !errors.Is(err, jws.TooLarge) {
 		t.Errorf("got the error %v, want the kind TooLarge", err)

@@ -110,9 +110,9 @@ func (ring *Keyring) ReadPrivateKey(path string) (jws.PrivateKey, error) {
 	return *k.Private, nil
 }
 
-// UseServerAgentTimeout makes all ssh-agent keys that are read afterwards sign with the short keyfile.ServerTimeout, in place of
-// keyfile.CommandTimeout. Servers call it.
-func (ring *Keyring) UseServerAgentTimeout() { ring.unattended = true }
+// UseShortSSHAgentTimeout makes all ssh-agent keys that are read afterwards sign with the short keyfile.ServerTimeout, in place
+// of keyfile.CommandTimeout. Servers call it.
+func (ring *Keyring) UseShortSSHAgentTimeout() { ring.unattended = true }
 
-// AgentKeys returns the ssh-agent keys that ReadPrivateKey has read since UseServerAgentTimeout was called.
+// AgentKeys returns the ssh-agent keys that ReadPrivateKey has read since UseShortSSHAgentTimeout was called.
 func (ring *Keyring) AgentKeys() []jws.PrivateKey { return ring.agentKeys }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestRetryWindowIsSharedByAllItems(t *testing.T) {
+func TestRetryTimeLimitAppliesPerServerNotPerItem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := New(20 * time.Second)
 		for _, step := range []struct {

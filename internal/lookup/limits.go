@@ -60,9 +60,9 @@ func (l *Limits) request(from limit.ClientSource, n float64) error {
 	return nil
 }
 
-// ChargeExtraRequests charges a client's rate limit for expensive work, as if the client had sent "count" more requests. The work
+// ChargeForExtraWork charges a client's rate limit for expensive work, as if the client had sent "count" more requests. The work
 // was already accepted, so the charge must not fail. It is therefore made with a negative Refund, rather than with Take.
-func (l *Limits) ChargeExtraRequests(client limit.ClientSource, count int) {
+func (l *Limits) ChargeForExtraWork(client limit.ClientSource, count int) {
 	l.Requests.Refund(client, -float64(count), time.Now())
 }
 

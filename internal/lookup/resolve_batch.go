@@ -126,7 +126,7 @@ func (s batchResolver) resolveBatch(c *echo.Context) error {
 	if err != nil {
 		return err
 	}
-	s.Limits.ChargeExtraRequests(from, len(ids)/wire.ResolveCost) // a long batch counts as several requests in the rate limit
+	s.Limits.ChargeForExtraWork(from, len(ids)/wire.ResolveCost) // a long batch counts as several requests in the rate limit
 	s.metrics.ids.Add(float64(len(ids)))
 
 	w := s.NewCompressedStream(c)

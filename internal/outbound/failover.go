@@ -39,10 +39,10 @@ const (
 //
 // A pool spreads the requests to a distant host over several connections: see spread.go.
 func WrapWithFailover(t *http.Transport) http.RoundTripper {
-	return &failover{shared: &pool{transport: newSpreader(t)}, proxy: t.Proxy, pools: map[string]*pool{}, spares: map[string]*pool{}}
+	return &failoverTransport{shared: &pool{transport: newSpreader(t)}, proxy: t.Proxy, pools: map[string]*pool{}, spares: map[string]*pool{}}
 }
 
-type failover struct {
+type failoverTransport struct {
 	shared *pool                                 // for the hosts that have not failed
 	proxy  func(*http.Request) (*url.URL, error) // may be nil
 
@@ -53,7 +53,7 @@ type failover struct {
 
 // pool is a connection pool, with the addresses that failed before it was created. Its fields are immutable.
 type pool struct {
-	transport *spreader
+	transport *spreadingTransport
 	created   time.Time
 	failed    []string // IP:PORT addresses, with the most recent failure last
 }
@@ -68,7 +68,7 @@ func (p *pool) avoided() []string {
 
 // trip is the state of one round trip. It is stored in the request's context, where the dialer and MarkResponseFromWrongServer find it.
 type trip struct {
-	failover *failover
+	failover *failoverTransport
 	host     string
 	pool     *pool
 	began    time.Time
@@ -82,7 +82,7 @@ type trip struct {
 
 type tripKey struct{}
 
-func (f *failover) newTrip(host string, p *pool) *trip {
+func (f *failoverTransport) newTrip(host string, p *pool) *trip {
 	return &trip{failover: f, host: host, pool: p, began: time.Now(), avoided: p.avoided()}
 }
 
@@ -97,7 +97,7 @@ func tripOf(ctx context.Context) *trip {
 // address returns the IP:PORT that the trip has reached, or "".
 func (t *trip) address() string { return *cmp.Or(t.connected.Load(), t.dialled.Load(), new("")) }
 
-func (f *failover) RoundTrip(r *http.Request) (*http.Response, error) {
+func (f *failoverTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	t, original := f.begin(r)
 	ctx := context.WithValue(r.Context(), tripKey{}, t)
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
@@ -149,14 +149,14 @@ func timedOut(r *http.Request) bool {
 	return errors.Is(context.Cause(r.Context()), context.DeadlineExceeded)
 }
 
-func (f *failover) current(host string) *pool {
+func (f *failoverTransport) current(host string) *pool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.poolOf(host)
 }
 
 // poolOf returns the current pool of a host. The caller holds f.mu.
-func (f *failover) poolOf(host string) *pool { return cmp.Or(f.pools[host], f.shared) }
+func (f *failoverTransport) poolOf(host string) *pool { return cmp.Or(f.pools[host], f.shared) }
 
 // replacePool gives the host a new pool, because the trip's address has failed.
 func (t *trip) replacePool() {
@@ -172,7 +172,7 @@ func (t *trip) replacePool() {
 }
 
 // newPool returns a pool that avoids the given addresses, in addition to the addresses that the old pool avoids.
-func (f *failover) newPool(old *pool, addresses ...string) *pool {
+func (f *failoverTransport) newPool(old *pool, addresses ...string) *pool {
 	failed := slices.Clone(old.avoided())
 	for _, address := range addresses {
 		failed = slices.DeleteFunc(failed, func(other string) bool { return other == address })
@@ -184,7 +184,7 @@ func (f *failover) newPool(old *pool, addresses ...string) *pool {
 }
 
 // install calls swap, and closes the idle connections of the pool that this makes obsolete.
-func (f *failover) install(host string, old, next *pool) {
+func (f *failoverTransport) install(host string, old, next *pool) {
 	if unused := f.swap(host, old, next); unused != nil {
 		unused.transport.CloseIdleConnections() // busy connections close later, at their idle timeout
 	}
@@ -192,7 +192,7 @@ func (f *failover) install(host string, old, next *pool) {
 
 // swap replaces the host's pool "old" with "next", unless another request has already replaced "old". It returns the pool that
 // was displaced or evicted, or nil.
-func (f *failover) swap(host string, old, next *pool) (unused *pool) {
+func (f *failoverTransport) swap(host string, old, next *pool) (unused *pool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.poolOf(host) != old {
@@ -215,7 +215,7 @@ func (f *failover) swap(host string, old, next *pool) (unused *pool) {
 }
 
 // CloseIdleConnections lets http.Client.CloseIdleConnections reach every pool.
-func (f *failover) CloseIdleConnections() {
+func (f *failoverTransport) CloseIdleConnections() {
 	f.mu.Lock()
 	pools := slices.Collect(maps.Values(f.pools))
 	pools = slices.AppendSeq(pools, maps.Values(f.spares))

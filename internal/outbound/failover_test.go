@@ -187,7 +187,7 @@ func TestDialAnyTriesOtherAddressesWhileFirstIsSlow(t *testing.T) {
 }
 
 // The dialer allows only the first address. The client must keep getting 503 from that address, although the other two are ready.
-func TestFailoverDoesNotUseForbiddenAddresses(t *testing.T) {
+func TestFailoverSkipsAddressesThatDialerRejects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all, config := startReplicas(t, false)
 		transport := withoutProxy(config)

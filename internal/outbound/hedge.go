@@ -27,7 +27,7 @@ func WithHedging(ctx context.Context) context.Context {
 }
 
 // begin chooses a pool for r, and returns r's trip. If r is a hedge, "original" is the first attempt's trip.
-func (f *failover) begin(r *http.Request) (t, original *trip) {
+func (f *failoverTransport) begin(r *http.Request) (t, original *trip) {
 	host := r.URL.Host
 	c, ok := r.Context().Value(hedgesKey{}).(*hedges)
 	if !ok {
@@ -49,7 +49,7 @@ func (f *failover) begin(r *http.Request) (t, original *trip) {
 
 // poolForHedge returns the host's current pool if no earlier attempt has used it. Otherwise it returns a spare pool, and creates
 // a new one if the existing spare is old or has stalled too.
-func (f *failover) poolForHedge(host string, earlier []*trip) *pool {
+func (f *failoverTransport) poolForHedge(host string, earlier []*trip) *pool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 

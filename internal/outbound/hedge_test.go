@@ -56,7 +56,7 @@ func TestConnectionPoolIsReplacedOnlyIfStalled(t *testing.T) {
 	}
 }
 
-func TestTransportAvoidsAddressOfWrongServer(t *testing.T) {
+func TestFailoverLeavesAddressMarkedAsWrongServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, config := startReplicas(t, true)
 		transport := WrapWithFailover(withoutProxy(config))

@@ -9,13 +9,13 @@ import (
 // NewReloadingTransport returns a transport that is rebuilt whenever currentConfig returns a different pointer, as after the CA
 // file has changed. Later requests never reuse a connection that was verified with the old settings.
 func NewReloadingTransport(currentConfig func() *tls.Config, buildTransport func(*tls.Config) http.RoundTripper) http.RoundTripper {
-	t := &reloading{config: currentConfig, build: buildTransport}
+	t := &reloadingTransport{config: currentConfig, build: buildTransport}
 	first := currentConfig()
 	t.current.Store(&configured{buildTransport(first), first})
 	return t
 }
 
-type reloading struct {
+type reloadingTransport struct {
 	config  func() *tls.Config
 	build   func(*tls.Config) http.RoundTripper
 	current atomic.Pointer[configured]
@@ -27,7 +27,7 @@ type configured struct {
 	config    *tls.Config
 }
 
-func (t *reloading) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t *reloadingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	old := t.current.Load()
 	if config := t.config(); config != old.config {
 		t.current.CompareAndSwap(old, &configured{t.build(config), config})
@@ -37,7 +37,7 @@ func (t *reloading) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // CloseIdleConnections lets http.Client.CloseIdleConnections reach the current transport.
-func (t *reloading) CloseIdleConnections() { CloseIdleConnections(t.current.Load().transport) }
+func (t *reloadingTransport) CloseIdleConnections() { CloseIdleConnections(t.current.Load().transport) }
 
 // CloseIdleConnections closes the idle connections of a transport, if it has any.
 func CloseIdleConnections(t http.RoundTripper) { (&http.Client{Transport: t}).CloseIdleConnections() }

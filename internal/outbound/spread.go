@@ -67,15 +67,15 @@ func bulkOf(r *http.Request) LargeResponseHint {
 	return LargeResponseHint{Weight: 1, Spread: true}
 }
 
-// spreader is a transport that sends each request over the least loaded lane.
-type spreader struct {
+// spreadingTransport is a transport that sends each request over the least loaded lane.
+type spreadingTransport struct {
 	mu         sync.Mutex
 	transports []*http.Transport    // indexed by lane and shared by all hosts; each is a clone of transports[0]
 	hosts      map[string]*hostLoad // by URL.Host
 }
 
-func newSpreader(t *http.Transport) *spreader {
-	return &spreader{transports: []*http.Transport{t}, hosts: map[string]*hostLoad{}}
+func newSpreader(t *http.Transport) *spreadingTransport {
+	return &spreadingTransport{transports: []*http.Transport{t}, hosts: map[string]*hostLoad{}}
 }
 
 // hostLoad tracks the total weight of the requests in flight to one host, by lane.
@@ -95,7 +95,7 @@ type lane struct {
 
 func (l *lane) isOpen(now time.Time) bool { return l.load > 0 || now.Sub(l.lastUsed) < laneLife }
 
-func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
+func (s *spreadingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	began := time.Now()
 	bulk := bulkOf(r)
 	transport, host, chosen := s.acquire(r.URL, bulk, began)
@@ -128,7 +128,7 @@ func (s *spreader) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // acquire chooses a lane, and adds a request to its load.
-func (s *spreader) acquire(to *url.URL, bulk LargeResponseHint, now time.Time) (*http.Transport, *hostLoad, *lane) {
+func (s *spreadingTransport) acquire(to *url.URL, bulk LargeResponseHint, now time.Time) (*http.Transport, *hostLoad, *lane) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -150,14 +150,14 @@ func (s *spreader) acquire(to *url.URL, bulk LargeResponseHint, now time.Time) (
 }
 
 // lastSuccess returns when the last successful response from a host arrived.
-func (s *spreader) lastSuccess(host string) time.Time {
+func (s *spreadingTransport) lastSuccess(host string) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hostOf(host).lastSuccess
 }
 
 // hostOf returns the load of a host. The caller holds s.mu.
-func (s *spreader) hostOf(name string) *hostLoad {
+func (s *spreadingTransport) hostOf(name string) *hostLoad {
 	if host := s.hosts[name]; host != nil {
 		return host
 	}
@@ -211,7 +211,7 @@ func (l *lane) cost() int {
 	return l.load
 }
 
-func (s *spreader) CloseIdleConnections() {
+func (s *spreadingTransport) CloseIdleConnections() {
 	s.mu.Lock()
 	transports := slices.Clone(s.transports)
 	s.mu.Unlock()
@@ -222,7 +222,7 @@ func (s *spreader) CloseIdleConnections() {
 }
 
 // clone returns a spreader with the same settings, and without connections.
-func (s *spreader) clone() *spreader {
+func (s *spreadingTransport) clone() *spreadingTransport {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return newSpreader(s.transports[0].Clone())

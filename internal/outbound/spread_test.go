@@ -151,7 +151,7 @@ func TestSmallRequestDoesNotShareConnectionWithBulkRequest(t *testing.T) {
 }
 
 // On a link that large responses have saturated, opening a new connection would take seconds.
-func TestConnectionIsKeptOpenForSmallRequests(t *testing.T) {
+func TestLargeResponsesLeaveOneConnectionForSmallOnes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := startRemoteHost(t, roundTrip)
 		smallBeside := func(large int) string {

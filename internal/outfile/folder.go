@@ -42,7 +42,7 @@ func (f *DownloadDir) Save(fileName string, content io.Reader, ifExists Overwrit
 		unsynced = file.Sync()
 	}
 
-	if _, err := d.finish(NewFixedResultCheck(unread, ifExists), unsynced); err != nil {
+	if _, err := d.finish(NewAlreadyVerifiedCheck(unread, ifExists), unsynced); err != nil {
 		d.Discard()
 		return err
 	}

@@ -41,9 +41,9 @@ type CheckResult struct {
 // FileCheckFunc validates the finished draft at path. If it returns an error, Commit changes no file.
 type FileCheckFunc func(path string) (CheckResult, error)
 
-// NewFixedResultCheck returns a FileCheckFunc that does not read the file, and just returns ifExists and verifyErr. Use it for
-// content that was verified while it was written.
-func NewFixedResultCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
+// NewAlreadyVerifiedCheck returns a FileCheckFunc that does not read the file, and just returns ifExists and verifyErr. Use it
+// for content that was verified while it was written.
+func NewAlreadyVerifiedCheck(verifyErr error, ifExists OverwritePolicy) FileCheckFunc {
 	return func(string) (CheckResult, error) { return CheckResult{Existing: ifExists}, verifyErr }
 }
 
@@ -126,7 +126,7 @@ func Save(path string, content io.Reader, ifExists OverwritePolicy) error {
 	}
 	defer d.Discard()
 	_, err = io.Copy(d, content)
-	_, err = d.Commit(NewFixedResultCheck(err, ifExists))
+	_, err = d.Commit(NewAlreadyVerifiedCheck(err, ifExists))
 	return err
 }
 

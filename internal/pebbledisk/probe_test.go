@@ -10,7 +10,7 @@ import (
 )
 
 // The small probe file can be written, but real writes keep failing. The failures must be reported as a single outage.
-func TestProbeDoesNotClearErrorWhileWritesFail(t *testing.T) {
+func TestDiskOutageContinuesIfOnlyProbeWritesSucceed(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		outages := 0

@@ -37,8 +37,8 @@ type Check struct {
 	OwnAlert bool // true if a dedicated metric reports these problems; dcann_warning then ignores them
 }
 
-// Check returns a check of this level. Its problems are the errors that are not nil.
-func (l Severity) Check(name string, problemsOrNil ...error) Check {
+// NewCheck returns a check of this level. Its problems are the errors that are not nil.
+func (l Severity) NewCheck(name string, problemsOrNil ...error) Check {
 	problems := slices.DeleteFunc(slices.Clone(problemsOrNil), func(err error) bool { return err == nil })
 	return Check{Name: name, Level: l, Problems: problems}
 }
@@ -46,7 +46,7 @@ func (l Severity) Check(name string, problemsOrNil ...error) Check {
 // NewCheckFromMessages returns a check of this level, with one problem for each non-empty message. The problems have no cause
 // code.
 func (l Severity) NewCheckFromMessages(name string, problemMessages ...string) Check {
-	c := l.Check(name)
+	c := l.NewCheck(name)
 	for _, text := range problemMessages {
 		if text != "" {
 			c.Problems = append(c.Problems, errors.New(text))
@@ -59,7 +59,7 @@ func (l Severity) NewCheckFromMessages(name string, problemMessages ...string) C
 // message. Otherwise the check passes.
 func (l Severity) NewConditionalCheck(name string, failed bool, failureMessage string) Check {
 	if !failed {
-		return l.Check(name)
+		return l.NewCheck(name)
 	}
 	return l.NewCheckFromMessages(name, failureMessage)
 }

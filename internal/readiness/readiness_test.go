@@ -15,9 +15,9 @@ import (
 )
 
 var (
-	healthy  = CheckList{Fail.Check("store", nil), Warn.NewCheckFromMessages("disk", ""), Warn.NewConditionalCheck("zone", false, "old")}
-	degraded = CheckList{Fail.Check("store"), Warn.NewCheckFromMessages("disk", "low", "slow").WithoutWarningMetric(), Note.NewCheckFromMessages("hint", "fine")}
-	failing  = CheckList{Warn.NewConditionalCheck("zone", true, "old"), Fail.Check("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
+	healthy  = CheckList{Fail.NewCheck("store", nil), Warn.NewCheckFromMessages("disk", ""), Warn.NewConditionalCheck("zone", false, "old")}
+	degraded = CheckList{Fail.NewCheck("store"), Warn.NewCheckFromMessages("disk", "low", "slow").WithoutWarningMetric(), Note.NewCheckFromMessages("hint", "fine")}
+	failing  = CheckList{Warn.NewConditionalCheck("zone", true, "old"), Fail.NewCheck("store", cause.DiskFull.Attach(errors.New("full")), errors.New("slow"))}
 )
 
 func ask(h http.Handler, method, target string) string {
@@ -26,7 +26,7 @@ func ask(h http.Handler, method, target string) string {
 	return fmt.Sprint(w.Code, " ", w.Body)
 }
 
-func TestReadyzDetailDependsOnAudience(t *testing.T) {
+func TestReadyzShowsOperatorMoreDetailThanPublic(t *testing.T) {
 	for _, test := range []struct {
 		checks     CheckList
 		to         Audience

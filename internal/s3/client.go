@@ -108,7 +108,7 @@ func NewClient(o Options) (*Client, error) {
 	}
 	c.Region = cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 	c.Core.Client, err = minio.New(endpoint.Host, &minio.Options{
-		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: checkedNotFound{c.failover},
+		Creds: c.credentials, Secure: endpoint.Scheme == "https", Transport: notFoundCheckTransport{c.failover},
 		MaxRetries: tries, Region: c.Region,
 	})
 	if err != nil {

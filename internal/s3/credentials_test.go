@@ -99,7 +99,7 @@ func (c *cloud) expectOutage(t *testing.T, client *Client, cause string) {
 	c.signedBy.Store("no request")
 	_, err := client.BucketExists(t.Context(), "vault")
 
-	text := fmt.Sprint(client.ExplainError(err, err))
+	text := fmt.Sprint(client.DiagnoseRejectedRequest(err, err))
 	namesAgent := strings.Contains(text, "credentials agent") && strings.Contains(text, cause)
 	if !IsUnavailable(err) || !namesAgent || strings.Contains(text, "secret") || c.signedBy.Load() != "no request" {
 		t.Errorf("got %s, and the bucket got %q; want only an outage of the agent, with the cause %q", text, c.signedBy.Load(), cause)

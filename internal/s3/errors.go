@@ -37,10 +37,10 @@ func (c *Client) RegionFromError(err error) string {
 	return refusal.Region
 }
 
-// ExplainError adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region or the
-// endpoint. If err comes from a HEAD request, whose response has no error body, the caller may send a second request and pass its
-// error as detailedErr. Otherwise, pass err as both arguments.
-func (c *Client) ExplainError(err, detailedErr error) error {
+// DiagnoseRejectedRequest adds a diagnosis to a rejected request's error, if the cause is clock skew, the credentials, the region
+// or the endpoint. If err comes from a HEAD request, whose response has no error body, the caller may send a second request and
+// pass its error as detailedErr. Otherwise, pass err as both arguments.
+func (c *Client) DiagnoseRejectedRequest(err, detailedErr error) error {
 	switch minio.ToErrorResponse(detailedErr).Code {
 	case "RequestTimeTooSkewed":
 		return fmt.Errorf("this machine's clock differs from that of the bucket's server: %w", detailedErr)

@@ -14,11 +14,11 @@ const maxErrorDocument = 64 << 10
 var errForeignNotFound = errors.New("the response is a 404 without an S3 error document, as from a proxy that has lost its route " +
 	"to the bucket's server, or from a wrong endpoint")
 
-// checkedNotFound detects a 404 that does not come from an S3 server, and returns an error for which IsUnavailable is true.
-// Without this check, minio-go would report the 404 as NoSuchKey, and callers would conclude that an intact object is gone.
-type checkedNotFound struct{ next http.RoundTripper }
+// notFoundCheckTransport detects a 404 that does not come from an S3 server, and returns an error for which IsUnavailable is
+// true. Without this check, minio-go would report the 404 as NoSuchKey, and callers would conclude that an intact object is gone.
+type notFoundCheckTransport struct{ next http.RoundTripper }
 
-func (t checkedNotFound) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t notFoundCheckTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(r)
 	// A response to HEAD has no body to check.
 	if err != nil || response.StatusCode != http.StatusNotFound || r.Method == http.MethodHead {

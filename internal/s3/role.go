@@ -27,10 +27,10 @@ const (
 	renewalWait = time.Second
 )
 
-// The type role provides the temporary keys of a cloud role. It fetches them from a credentials agent: the instance metadata
-// service, a container's credentials endpoint, or a token service. If a renewal fails, the old keys stay in use until they
-// expire. A role is safe for concurrent use.
-type role struct {
+// roleCredentialsProvider provides the temporary keys of a cloud role. It fetches them from a credentials agent: the instance
+// metadata service, a container's credentials endpoint, or a token service. If a renewal fails, the old keys stay in use until
+// they expire. A role is safe for concurrent use.
+type roleCredentialsProvider struct {
 	client *http.Client
 
 	mu      sync.Mutex
@@ -53,19 +53,21 @@ func (e roleError) Error() string {
 	return "the credentials agent of the cloud role has issued no keys: " + e.cause
 }
 
-func newRole() *role {
+func newRole() *roleCredentialsProvider {
 	t := outbound.NewTransport(nil)
 	t.DisableKeepAlives = true // fetches are rare: keys last for an hour or more
-	return &role{client: &http.Client{Transport: agentTransport{t}}}
+	return &roleCredentialsProvider{client: &http.Client{Transport: agentTransport{t}}}
 }
 
 // IsExpired is always true, so that the S3 client asks for the keys before each request, and sees a renewal at once.
-func (r *role) IsExpired() bool { return true }
+func (r *roleCredentialsProvider) IsExpired() bool { return true }
 
-func (r *role) Retrieve() (credentials.Value, error) { return r.RetrieveWithCredContext(nil) }
+func (r *roleCredentialsProvider) Retrieve() (credentials.Value, error) {
+	return r.RetrieveWithCredContext(nil)
+}
 
 // RetrieveWithCredContext returns the keys, and renews them if that is due.
-func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credentials.Value, error) {
+func (r *roleCredentialsProvider) RetrieveWithCredContext(caller *credentials.CredContext) (credentials.Value, error) {
 	ctx := context.Background()
 	if caller != nil && caller.Context != nil {
 		ctx = caller.Context
@@ -92,7 +94,7 @@ func (r *role) RetrieveWithCredContext(caller *credentials.CredContext) (credent
 //
 // If "fetch" is not nil, the caller should wait until it is closed or "timeout" fires. There is no waiting if no fetch is
 // running, or if the previous fetch failed and the current keys are still valid. If the keys are about to expire, timeout is nil.
-func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
+func (r *roleCredentialsProvider) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -115,9 +117,9 @@ func (r *role) renewIfDue() (fetch <-chan struct{}, timeout <-chan time.Time) {
 }
 
 // hasValidKeys reports whether the keys have not expired. The caller holds r.mu.
-func (r *role) hasValidKeys() bool { return time.Now().Before(r.keys.Expiration) }
+func (r *roleCredentialsProvider) hasValidKeys() bool { return time.Now().Before(r.keys.Expiration) }
 
-func (r *role) renew() {
+func (r *roleCredentialsProvider) renew() {
 	keys, err := r.askAgent()
 
 	r.mu.Lock()
@@ -137,7 +139,7 @@ func (r *role) renew() {
 	r.renewAt = keys.Expiration.Add(-time.Until(keys.Expiration) / 5)
 }
 
-func (r *role) askAgent() (credentials.Value, error) {
+func (r *roleCredentialsProvider) askAgent() (credentials.Value, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), agentTimeout)
 	defer cancel()
 

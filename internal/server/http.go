@@ -192,8 +192,8 @@ func (h *HTTP) AnnounceReady() {
 // Checks returns the checks common to all servers, plus Parts.Checks. Call it only after the parts have been opened.
 func (h *HTTP) Checks() readiness.CheckList {
 	list := readiness.CheckList{
-		readiness.Fail.Check("serving", h.Drain.Err()),
-		cmp.Or(h.parts.FaultLevel, readiness.Fail).Check("signer", h.signers.err()),
+		readiness.Fail.NewCheck("serving", h.Drain.Err()),
+		cmp.Or(h.parts.FaultLevel, readiness.Fail).NewCheck("signer", h.signers.err()),
 	}
 	list = append(list, h.parts.Checks()...)
 	return append(list,

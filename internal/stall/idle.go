@@ -23,7 +23,7 @@ func (t IdleTimeoutTransport) RoundTrip(r *http.Request) (*http.Response, error)
 	sending := time.AfterFunc(t.Limit, stalled)
 	r = r.WithContext(ctx)
 	if r.Body != nil && r.Body != http.NoBody {
-		r.Body = upload{r.Body, sending, t.Limit}
+		r.Body = idleTimeoutRequestBody{r.Body, sending, t.Limit}
 	}
 	answer, err := t.Next.RoundTrip(r)
 	sending.Stop()
@@ -34,25 +34,27 @@ func (t IdleTimeoutTransport) RoundTrip(r *http.Request) (*http.Response, error)
 
 	receiving := time.AfterFunc(t.Limit, stalled)
 	receiving.Stop()
-	answer.Body = download{t, r.URL.Host, answer.Body, receiving, cancel}
+	answer.Body = idleTimeoutResponseBody{t, r.URL.Host, answer.Body, receiving, cancel}
 	return answer, nil
 }
 
-// The type upload wraps a request body. Its idle timer runs only between reads, which is when the transport is sending the data.
-type upload struct {
+// idleTimeoutRequestBody wraps a request body. Its idle timer runs only between reads, which is when the transport is sending the
+// data.
+type idleTimeoutRequestBody struct {
 	io.ReadCloser
 	timer *time.Timer
 	limit time.Duration
 }
 
-func (u upload) Read(p []byte) (int, error) {
+func (u idleTimeoutRequestBody) Read(p []byte) (int, error) {
 	u.timer.Stop()
 	defer u.timer.Reset(u.limit)
 	return u.ReadCloser.Read(p)
 }
 
-// The type download wraps a response body. Its idle timer runs only during reads, which is when the caller waits for the server.
-type download struct {
+// idleTimeoutResponseBody wraps a response body. Its idle timer runs only during reads, which is when the caller waits for the
+// server.
+type idleTimeoutResponseBody struct {
 	idle   IdleTimeoutTransport
 	host   string
 	body   io.ReadCloser
@@ -60,7 +62,7 @@ type download struct {
 	cancel context.CancelCauseFunc
 }
 
-func (d download) Read(p []byte) (int, error) {
+func (d idleTimeoutResponseBody) Read(p []byte) (int, error) {
 	d.timer.Reset(d.idle.Limit)
 	defer d.timer.Stop()
 	n, err := d.body.Read(p)
@@ -70,7 +72,7 @@ func (d download) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (d download) Close() error {
+func (d idleTimeoutResponseBody) Close() error {
 	defer d.cancel(nil)
 	return d.body.Close()
 }

@@ -177,8 +177,8 @@ func (o *Output) add(row Row) { fmt.Fprintf(o.sum, "%d %q\n", row.Line, row.Cell
 
 func (o *Output) Write(p []byte) (int, error) { return o.file.Write(p) }
 
-// Save durably records that results have been written for the given rows, in addition to the rows saved earlier.
-func (o *Output) Save(finishedRows []Row, callerCounters map[string]int, now time.Time) (err error) {
+// SaveProgress durably records that results have been written for the given rows, in addition to the rows saved earlier.
+func (o *Output) SaveProgress(finishedRows []Row, callerCounters map[string]int, now time.Time) (err error) {
 	if len(finishedRows) > 0 { // only a new result restarts the maxPause period
 		o.Saved = now
 	}
@@ -208,7 +208,7 @@ func (o *Output) Save(finishedRows []Row, callerCounters map[string]int, now tim
 func (o *Output) Close(allRowsDone bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if allRowsDone {
-		_, err := outfile.NewPendingFileFrom(o.file, o.path).Commit(outfile.NewFixedResultCheck(nil, outfile.Replace))
+		_, err := outfile.NewPendingFileFrom(o.file, o.path).Commit(outfile.NewAlreadyVerifiedCheck(nil, outfile.Replace))
 		if errors.Is(err, syscall.EBUSY) {
 			err = o.copyInPlace()
 		}

@@ -25,7 +25,7 @@ func TestOutputOverwritesBindMountedFile(t *testing.T) {
 	next := rowsOf("a")
 	o := must(CreateOutput(inside, "task", time.Now(), next))
 	fmt.Fprint(o, "A\n")
-	must(0, o.Save([]Row{must(next())}, nil, time.Now()))
+	must(0, o.SaveProgress([]Row{must(next())}, nil, time.Now()))
 	must(0, o.Close(true))
 
 	if got := string(must(os.ReadFile(outside))); got != "A\n" {
@@ -46,7 +46,7 @@ func TestOutputWrittenByRootBelongsToDirectoryOwner(t *testing.T) {
 		next := rowsOf("a", "b")
 		o := must(CreateOutput(filepath.Join(dir, "out"), "task", time.Now(), next))
 		fmt.Fprint(o, "A\n")
-		must(0, o.Save([]Row{must(next())}, nil, time.Now()))
+		must(0, o.SaveProgress([]Row{must(next())}, nil, time.Now()))
 		must(0, o.Close(whole))
 
 		for _, file := range must(os.ReadDir(dir)) {

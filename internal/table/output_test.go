@@ -40,7 +40,7 @@ func interrupted(t *testing.T) (path string) {
 	}
 
 	fmt.Fprint(o, "A\n")
-	if err := o.Save([]Row{must(next())}, map[string]int{"failed": 1}, time.Now()); err != nil {
+	if err := o.SaveProgress([]Row{must(next())}, map[string]int{"failed": 1}, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	fmt.Fprint(o, "half of B")
@@ -97,7 +97,7 @@ func TestMismatchedOrStaleProgressFileIsDiscarded(t *testing.T) {
 
 		// The new run can itself be resumed.
 		fmt.Fprint(o, "new\n")
-		must(0, o.Save([]Row{{1, []string{tt.first}}}, nil, now))
+		must(0, o.SaveProgress([]Row{{1, []string{tt.first}}}, nil, now))
 		must(0, o.Close(false))
 		o = must(CreateOutput(path, tt.task, now, rowsOf(tt.first)))
 		must(0, o.Close(true))
@@ -125,7 +125,7 @@ func TestProgressFileDoesNotExpireWhileRowsAreAdded(t *testing.T) {
 		if o.Rows != run.wantRows {
 			t.Errorf("after %s: resumed after %d rows, want %d", run.after, o.Rows, run.wantRows)
 		}
-		must(0, o.Save(run.adds, nil, now))
+		must(0, o.SaveProgress(run.adds, nil, now))
 		must(0, o.Close(false))
 	}
 }

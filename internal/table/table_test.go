@@ -150,7 +150,7 @@ func TestTableLargerThanDetectionSampleIsFullyRead(t *testing.T) {
 }
 
 // Cells keep their original bytes, so IsUTF8 may be true only if the sample shows that the file is UTF-8.
-func TestEncodingIsDetectedFromSample(t *testing.T) {
+func TestTableIsUTF8OnlyIfSampleProvesIt(t *testing.T) {
 	ascii := expand("$A," + strings.Repeat("x", 4000) + "\n")
 	long := strings.Repeat(ascii, sampleBytes/4000+1)
 	for name, tt := range map[string]struct {

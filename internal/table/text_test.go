@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestEscapedFormulasMatchVectors(t *testing.T) {
+func TestFormulaEscapingMatchesTestVectors(t *testing.T) {
 	text, err := os.ReadFile("testdata/text.json")
 	if err != nil {
 		t.Fatal(err)

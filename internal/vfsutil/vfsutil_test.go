@@ -52,7 +52,7 @@ func TestFileCanBeCreatedInWriteOnlyDirectory(t *testing.T) {
 
 // durable.Create never overwrites a file, but ReplaceFile does. RemoveTemporaryFiles deletes what an interrupted write left
 // behind.
-func TestFileIsOverwrittenOnlyByReplace(t *testing.T) {
+func TestReplaceFileOverwritesButCreateDoesNot(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "key")
 	if err := durable.Create(path, []byte("old"), 0o600); err != nil {

@@ -86,7 +86,7 @@ func TestClerkIsWarnedIfDeclinedNameIsAccredited(t *testing.T) {
 	})
 }
 
-func TestClerkIsWarnedIfRegistryContradictsDecision(t *testing.T) {
+func TestClerkIsWarnedIfStatusDiffersFromLastDecision(t *testing.T) {
 	const alarm = `role="alert"`
 	inCountry(t, func(t *testing.T, c *country) {
 		link, _ := c.startDesk(c.url, t.TempDir())

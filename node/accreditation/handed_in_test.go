@@ -33,7 +33,7 @@ func (c *country) approveUpdate(update *registry.Operation) *accreditation.Decis
 	return c.sign(c.fileOf(asked.NewDecision(accreditation.Approved, 0, nil)).Bytes())
 }
 
-func TestHandedInUpdateIsSubmittedAtAgreedTime(t *testing.T) {
+func TestPreapprovedUpdateIsSubmittedAtScheduledTime(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		agreed := time.Now().Add(12 * time.Minute).Truncate(time.Second)
@@ -54,7 +54,7 @@ func TestHandedInUpdateIsSubmittedAtAgreedTime(t *testing.T) {
 	})
 }
 
-func TestInvalidOrOutdatedHandedInUpdateIsRejected(t *testing.T) {
+func TestPreapprovalOfInvalidOrOutdatedUpdateFails(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		fetch := func(update *registry.Operation) error {
@@ -112,7 +112,7 @@ func TestApprovalByUnknownSignerIsRejectedImmediately(t *testing.T) {
 	})
 }
 
-func TestSendWaitsForAgreedTimeDespiteClockDrift(t *testing.T) {
+func TestScheduledApprovalIsNotSentEarlyIfClocksDrift(t *testing.T) {
 	inCountry(t, func(t *testing.T, c *country) {
 		id := c.accredited("Vault")
 		began := time.Now()

@@ -109,7 +109,7 @@ func (cutOffCluster) CheckStalenessWithinLimit() error {
 	return registry.Errorf(registry.Unavailable, "no leader")
 }
 
-func TestJWKSWithAccreditedFilterIsNeverServedStale(t *testing.T) {
+func TestJWKSRequestRequiringAccreditationFailsIfStale(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)
@@ -190,7 +190,7 @@ func TestDocumentWithForeignVaultIsReportedAsIncomplete(t *testing.T) {
 	})
 }
 
-func TestApprovalMustMatchItsOperation(t *testing.T) {
+func TestApprovalIsRejectedUnlessItMatchesAttachedUpdate(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

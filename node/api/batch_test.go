@@ -224,7 +224,7 @@ func TestBatchIsAppliedInOrderForEachPassport(t *testing.T) {
 
 // The first line identifies its passport, but its signer is not a valid key. The second line is valid, but must be skipped
 // because it is for the same passport.
-func TestBatchSkipsPassportAfterItsLineIsMalformed(t *testing.T) {
+func TestMalformedBatchLineFailsLaterLinesOfSamePassport(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -135,7 +135,7 @@ func (s proofHandlers) renderBundles(
 	// Count the log entries that are read. Every wire.ScanCost entries count as one request against the client's rate limit.
 	read := 0
 	// The charge applies even if the client has disconnected.
-	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }()
+	defer func() { s.Limits.ChargeForExtraWork(p.Memory.From, read/wire.ScanCost) }()
 
 	err := s.state.Log().ForEachBundle(ctx, ids, policyFrom, lookup.EntriesPerRenderStep, func(b *proof.Bundle) error {
 		var line []byte

@@ -102,9 +102,9 @@ func newFixture(t testing.TB, options fixtureOptions) *fixture {
 	}
 	config.Checks = func() readiness.CheckList {
 		if faulty, ok := raft.(interface{ CheckReady() error }); ok {
-			return readiness.CheckList{readiness.Fail.Check("reads", faulty.CheckReady())}
+			return readiness.CheckList{readiness.Fail.NewCheck("reads", faulty.CheckReady())}
 		}
-		return readiness.CheckList{readiness.Fail.Check("reads", cl.NotReadyReasons()...)}
+		return readiness.CheckList{readiness.Fail.NewCheck("reads", cl.NotReadyReasons()...)}
 	}
 	if f.Server, err = New(config, raft, store, slog.New(slog.NewTextHandler(f.log, nil))); err != nil {
 		t.Fatal(err)

@@ -64,7 +64,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *lookup.ThrottledPa
 	pageSize := p.Left
 	defer func() { // charge the client's rate limit for the work, even if the client has disconnected
 		written := pageSize - p.Left
-		s.Limits.ChargeExtraRequests(p.Memory.From, written/wire.ScanCost)
+		s.Limits.ChargeForExtraWork(p.Memory.From, written/wire.ScanCost)
 	}()
 
 	for more && p.NextRenderStepSize() > 0 {

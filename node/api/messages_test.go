@@ -44,7 +44,7 @@ func TestNodeWithoutPolicyReportsWhyItIsNotReady(t *testing.T) {
 		"first policy is being written": {},
 	} {
 		cl.st = st
-		checks := readiness.CheckList{readiness.Fail.Check("reads", cl.ready), readiness.Fail.Check("policy", cmp.Or(cl.space, ErrNoPolicy))}
+		checks := readiness.CheckList{readiness.Fail.NewCheck("reads", cl.ready), readiness.Fail.NewCheck("policy", cmp.Or(cl.space, ErrNoPolicy))}
 		s, err := New(Config{Checks: func() readiness.CheckList { return checks }}, cl, st, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)

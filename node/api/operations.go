@@ -120,7 +120,7 @@ func (s *writeHandlers) submitWithBundle(c *echo.Context, how wire.Submission) (
 	}
 
 	kibibytes := len(body) >> 10
-	s.Limits.ChargeExtraRequests(memory.From, kibibytes)
+	s.Limits.ChargeForExtraWork(memory.From, kibibytes)
 	if len(body) > wire.MaxOperation {
 		select {
 		case s.bundleTokens <- struct{}{}:

@@ -13,7 +13,7 @@ import (
 
 // The API calls Config.ExpectWrite before it parses a write, so that the leader can delay its next Raft batch for that write.
 // This announcement must end after parsing, even if parsing fails. Otherwise all later batches would be delayed.
-func TestPendingWriteAnnouncementEndsAfterParsing(t *testing.T) {
+func TestWriteCountsAsPendingOnlyUntilParsed(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var announced atomic.Int32

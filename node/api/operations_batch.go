@@ -155,7 +155,7 @@ func (s *writeHandlers) submitLines(c *echo.Context, results *limit.Reservation)
 			}
 		}
 
-		s.Limits.ChargeExtraRequests(results.From, wire.BatchCost)
+		s.Limits.ChargeForExtraWork(results.From, wire.BatchCost)
 		window <- struct{}{}
 		item := &batchItem{done: make(chan struct{})}
 		items = append(items, item)

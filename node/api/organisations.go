@@ -47,7 +47,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *lookup.Throt
 	examined := 0
 	first := true
 	// Charge the client's rate limit even if the client has disconnected.
-	defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, examined/wire.ScanCost) }()
+	defer func() { s.Limits.ChargeForExtraWork(p.Memory.From, examined/wire.ScanCost) }()
 
 	for want.Limit = p.NextRenderStepSize(); want.Limit > 0 && examined < maxExamined; want.Limit = p.NextRenderStepSize() {
 		views, next, err := s.state.SearchOrganisations(want)

@@ -122,7 +122,7 @@ func TestJSONEventPagesMatchNDJSONStream(t *testing.T) {
 
 // After a restore, the registry's log is served under the path prefix COUNTRY/TIMELINE. A client generated from openapi.yaml
 // sends that prefix as one path segment, with the slash percent-encoded.
-func TestLogPrefixCanContainEncodedSlash(t *testing.T) {
+func TestCheckpointURLCanContainEncodedSlash(t *testing.T) {
 	t.Parallel()
 	router := echo.New()
 	for _, prefix := range logPrefixes {

@@ -273,7 +273,7 @@ func (s proofHandlers) bundle(
 	return s.ServePage(c, at, lookup.NoEntryLimit, func(ctx context.Context, p *lookup.ThrottledPage) error {
 		read := 0
 		// Charge the client's rate limit even if the client has disconnected.
-		defer func() { s.Limits.ChargeExtraRequests(p.Memory.From, read/wire.ScanCost) }()
+		defer func() { s.Limits.ChargeForExtraWork(p.Memory.From, read/wire.ScanCost) }()
 		b, err := prove(ctx, func() error {
 			read++
 			if read%lookup.EntriesPerRenderStep != 0 {

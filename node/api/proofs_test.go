@@ -111,7 +111,7 @@ func TestEachKindOfBundleVerifies(t *testing.T) {
 
 // The PageTokens semaphore limits how many pages a node renders at a time. Only a bundle with more than EntriesPerRenderStep
 // entries needs a token, so a shorter bundle is served even while all tokens are taken.
-func TestRenderingLimitAppliesOnlyToLargeBundles(t *testing.T) {
+func TestConcurrencyLimitAppliesOnlyToLargeBundles(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newSigningFixture(t)

@@ -63,7 +63,7 @@ func requestAtRandom(t *testing.T, atLeast uint64) {
 }
 
 // compoundOperations are the operations whose bodies cannot be generated at random. TestPassportCanMoveAbroadUsingHTTP and
-// TestApprovalMustMatchItsOperation cover them.
+// TestApprovalIsRejectedUnlessItMatchesAttachedUpdate cover them.
 var compoundOperations = []string{"submitApproval", "submitArrival", "submitDeparture", "postRecordBundle"}
 
 // The method serve passes r directly to the handler, which is cheaper than sending r over a connection.

@@ -494,7 +494,7 @@ func TestDIDURLCanSelectServiceOrFragment(t *testing.T) {
 }
 
 // A DID URL with a fragment never yields a resolution result. The server uses the Accept header's next preference instead.
-func TestURLWithFragmentNeverReturnsResolutionResult(t *testing.T) {
+func TestDIDURLWithFragmentSkipsResolutionMediaType(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -591,7 +591,7 @@ func TestResolverShowsLastEndpointsOfClosedProvider(t *testing.T) {
 
 // "finalAt" says when a deactivation can no longer be undone. Without it, a company treats the deactivation as final, and deletes
 // data. The resolver must therefore keep "finalAt" until it has a newer proof, even if its own clock has passed that time.
-func TestDeactivationIsNotFinalWithoutNewerProof(t *testing.T) {
+func TestResolverNeedsProofToReportDeactivationAsFinal(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		b := newTwoCountries(t, noMissLimit)

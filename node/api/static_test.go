@@ -12,7 +12,7 @@ import (
 
 // The JSON-LD context file and the terms page must contain every term that a DID document's context defines. The page must have
 // no other terms.
-func TestTermsPageMatchesJSONLDContext(t *testing.T) {
+func TestVocabularyPageListsEveryJSONLDTerm(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})

@@ -36,5 +36,7 @@ func (s *localState) withheld() (all []wire.Withholding, _ error) {
 	return all, nil
 }
 
-// WithheldOrganisations returns the entries of Config.Withhold whose organisations searches currently omit.
-func (s *Server) WithheldOrganisations() ([]wire.Withholding, error) { return s.writes.withheld() }
+// OrganisationsHiddenFromSearch returns the entries of Config.Withhold whose organisations searches currently omit.
+func (s *Server) OrganisationsHiddenFromSearch() ([]wire.Withholding, error) {
+	return s.writes.withheld()
+}

@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestWithholdSettingAppliesOnlyIfSuspendedOrRevoked(t *testing.T) {
+func TestSearchCanHideOnlySuspendedOrRevokedOrganisations(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{signer: testkit.Key()})

@@ -128,7 +128,7 @@ func TestRejectedOperationsGetDocumentedStatus(t *testing.T) {
 
 // A status statement must be signed with the accreditation key, and must refer to the organisation's current head. An acceptance
 // must be signed by the provider.
-func TestSubmittedStatementsAreValidated(t *testing.T) {
+func TestAccreditationsAndAcceptancesAreValidated(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		f := newFixture(t, fixtureOptions{})
@@ -514,7 +514,7 @@ func TestUnknownPathGets404AndWrongMethod405(t *testing.T) {
 	})
 }
 
-func TestAppendSubmittedMatchesJSONEncoder(t *testing.T) {
+func TestHandEncodedWriteResponseMatchesJSONEncoder(t *testing.T) {
 	t.Parallel()
 	op := registry.OpIDOf([32]byte{1})
 	id := registry.NewID(country, op)

@@ -149,7 +149,7 @@ func (in *changesReader) header() (h ChangeFileHeader, _ error) {
 		var version int
 		_, _ = fmt.Sscanf(string(start), ChangeFilePrefix+"%d", &version) // version stays 0 if the prefix does not match
 		if err := formatversion.Check("the change file", version, 1); err != nil {
-			return h, intactError{&DamagedError{Detail: err.Error()}}
+			return h, unsupportedFormatError{&DamagedError{Detail: err.Error()}}
 		}
 		return h, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", start, changesMagic)}
 	}

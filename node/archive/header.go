@@ -174,13 +174,13 @@ func (h *Header) json() ([]byte, error) {
 // decodePrefix checks the magic and the format version, and returns the length of the header.
 func decodePrefix(b []byte) (headerLen int, err error) {
 	if bytes.HasPrefix(b, []byte(ChangeFilePrefix)) {
-		return 0, intactError{&DamagedError{Detail: "this is a change file: expected the full backup that it follows"}}
+		return 0, unsupportedFormatError{&DamagedError{Detail: "this is a change file: expected the full backup that it follows"}}
 	}
 	if string(b[:len(magic)]) != magic {
 		var version int
 		_, _ = fmt.Sscanf(string(b[:len(magic)]), "dcann archive %d", &version) // version stays 0 if the prefix does not match
 		if err := formatversion.Check("the archive", version, 1); err != nil {
-			return 0, intactError{&DamagedError{Detail: err.Error()}}
+			return 0, unsupportedFormatError{&DamagedError{Detail: err.Error()}}
 		}
 		return 0, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", b[:len(magic)], magic)}
 	}
@@ -204,7 +204,7 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	err := json.Unmarshal(text, &h, json.RejectUnknownMembers(true))
 	if errors.Is(err, json.ErrUnknownName) { // the checksum matched, so the unknown name is not caused by corruption
 		detail := fmt.Sprintf("the archive is from a newer release, so upgrade dcann: its header: %v", err)
-		return Header{}, intactError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
+		return Header{}, unsupportedFormatError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
 	}
 
 	if err == nil {
@@ -250,12 +250,13 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// intactError reports a file that is undamaged but unusable: it is from a newer release, or is a change file where an archive was
-// expected. Its message does not say "damaged". It still unwraps to a *DamagedError, like every error for an unreadable stream.
-type intactError struct{ cause *DamagedError }
+// unsupportedFormatError reports a file that is undamaged but unusable: it is from a newer release, or is a change file where an
+// archive was expected. Its message does not say "damaged". It still unwraps to a *DamagedError, like every error for an
+// unreadable stream.
+type unsupportedFormatError struct{ cause *DamagedError }
 
-func (e intactError) Error() string { return e.cause.Detail }
-func (e intactError) Unwrap() error { return e.cause }
+func (e unsupportedFormatError) Error() string { return e.cause.Detail }
+func (e unsupportedFormatError) Unwrap() error { return e.cause }
 
 func truncated(offset int64, file string, got, want int64) error {
 	return &DamagedError{Offset: offset, File: file,

@@ -39,7 +39,7 @@ func TestVerifyAcceptsOnlyIntactArchive(t *testing.T) {
 	}
 }
 
-func TestHeaderWithZeroAsOfSurvivesRoundTrip(t *testing.T) {
+func TestHeaderOfArchiveWithUnknownAgeSurvivesRoundTrip(t *testing.T) {
 	t.Parallel()
 	fs := vfs.NewMem()
 	writeFiles(t, fs, "from", sampleFiles())

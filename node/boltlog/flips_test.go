@@ -214,7 +214,7 @@ func (c *corruptor) head() metaPage {
 
 // One flipped bit can turn a page's element count of 1, 2 or 4 into 0. The page would look consistent, and the log would silently
 // lose its first or last entries.
-func TestZeroedElementCountIsDetected(t *testing.T) {
+func TestZeroedElementCountInBoltPageIsDetected(t *testing.T) {
 	t.Parallel()
 	c := newCorruptor(t, sampleLog(t, 4))
 	for at := 2 * c.page; at < c.used(); at += c.page {
@@ -262,7 +262,7 @@ func TestCorruptPagePointerIsDetected(t *testing.T) {
 
 // A small log has all its keys in one page. No parent page limits their range, so the first or the last key can change without
 // breaking the key order.
-func TestBitFlipInBoundaryKeyIsDetected(t *testing.T) {
+func TestBitFlipInFirstOrLastKeyIsDetected(t *testing.T) {
 	t.Parallel()
 
 	// The log holds the indexes [first, last]. One flipped bit changes the key "from" into "to".

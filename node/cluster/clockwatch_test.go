@@ -225,7 +225,7 @@ func TestSuspectClockNeedsConfirmationAtStartup(t *testing.T) {
 }
 
 // With --dev, Config.ClockRight always returns true. The node then trusts its clock after any step, and keeps writing.
-func TestConfigHookCanOverrideClockWarning(t *testing.T) {
+func TestAutoConfirmedClockJumpDoesNotStopWrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var machine fakeClock
 		var operator operatorMessages

@@ -118,7 +118,7 @@ func TestSlowAuditorCosignsEachCheckpoint(t *testing.T) {
 
 // A new leader must hear from both the registry's own witness and the root zone's auditor. If either were enough, a clone of the
 // registry could fork the log: the clone would use one of the two, and the original would use the other.
-func TestNewLeaderNeedsBothWitnessQuorumsToSign(t *testing.T) {
+func TestNewLeaderNeedsOwnWitnessAndAuditorToSign(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newTwoQuorums(t)
 		ws.servers[ownWitness].Fail(registry.Unavailable)

@@ -332,7 +332,7 @@ func TestUncommittedEntriesAfterSnapshotAreOverwritten(t *testing.T) {
 // receiver's last applied entry. Raft cannot find that entry if the receiver has truncated it. FilteringTransport therefore
 // compares PrevLogEntry with the state's last applied entry instead. If they match, the filter sets PrevLogEntry to 0, which
 // disables Raft's own check. Whether or not they match, the filter caps the request's commit index at the original PrevLogEntry.
-func TestFilterChecksPrevLogEntryAgainstState(t *testing.T) {
+func TestAppendEntriesIsCheckedAgainstLastAppliedEntry(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var filter *transport.FilteringTransport
 		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.FilteringTransport) }) })

@@ -186,7 +186,7 @@ func TestLeaderStopsSigningAfterWitnessReportsConflict(t *testing.T) {
 
 // When an operator overrules a witness's objection, the decision lasts only until the witness cosigns again. If that witness
 // objects a second time, as in the loop's second iteration, the leader must stop publishing again.
-func TestOperatorOverrideExpiresWhenWitnessCosignsAgain(t *testing.T) {
+func TestOverruledWitnessCanObjectAgainAfterCosigning(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		ws := newWitnessGroup(t, 2, 1)
 		claimsLongerLog := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }

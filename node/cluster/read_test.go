@@ -114,7 +114,7 @@ func TestAwaitAppliedIndexFailsWhenClusterCloses(t *testing.T) {
 
 // The test makes the node's record of its leadership one term older than Raft's term. Linearizable reads and writes must
 // then fail. Reads with bounded staleness still work, because the node is the only voter.
-func TestLeaderWithStaleTermServesOnlyBoundedReads(t *testing.T) {
+func TestStaleLeaderTermFailsWritesAndLinearizableReads(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error

@@ -15,7 +15,7 @@ import (
 
 // A leader with a wrong clock retries a failed leadership transfer. If it tried only once, it would stay the leader and refuse
 // all writes, even after its clock was corrected.
-func TestLeaderWithWrongClockRetriesTransfer(t *testing.T) {
+func TestLeaderWithWrongClockRetriesLeadershipTransfer(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var transfersLost atomic.Bool
@@ -104,7 +104,7 @@ func TestRegistryTimeIgnoresLeaderClockJump(t *testing.T) {
 
 // A leader has a wrong clock, and loses its leadership. Once the clock is corrected, the node's errors must stop naming the clock
 // as their cause. Otherwise every later write that fails for lack of a leader would report the wrong cause.
-func TestNodeStopsBlamingClockOnceItIsCorrected(t *testing.T) {
+func TestErrorsStopNamingClockOnceItIsCorrected(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var transfersLost atomic.Bool

@@ -312,7 +312,7 @@ func (a waitingContext) Done() <-chan struct{} {
 // ReadmitAsNonvoter fails if the leader is deposed and re-elected while the call waits for its lock. Other nodes may have led
 // between the leader's two terms. If the call returned the earlier term, the admitted node could accept one of those nodes as its
 // leader.
-func TestAdmissionFailsIfTermChanges(t *testing.T) {
+func TestNodeReadmissionFailsIfRaftTermChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		n1 := f.makeLeader("n1")

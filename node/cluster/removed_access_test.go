@@ -129,7 +129,7 @@ func TestNodeAcceptsLeaderThatRejoinedDuringPartition(t *testing.T) {
 }
 
 // All voters were replaced while a replica was down. The replica can find the new leader only through its updated settings.
-func TestRestartedReplicaFindsNewLeaderFromItsSettings(t *testing.T) {
+func TestReplicaFindsLeaderAfterAllVotersAreReplaced(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 1, nil)
 		replica := f.add("r1", true)

@@ -53,7 +53,7 @@ func (s *server) restore(ctx context.Context, r io.Reader) error {
 
 // A restore that omits a write shifts all later log positions. The old and new timelines therefore share only the entries before
 // the omitted write, and a cursor past that point would refer to a different entry.
-func TestTimelinesShareOnlyEntriesBeforeOmittedWrite(t *testing.T) {
+func TestTimelinesDivergeAtWriteOmittedByRestore(t *testing.T) {
 	t.Parallel()
 	runInBubble(t, "restore", func(t *testing.T) {
 		f := startCluster(t, 1, nil)

@@ -107,7 +107,7 @@ func scrub(t *testing.T, n *node) {
 // An erasure scrub rewrites the Raft log's file, and must also copy the file's key-value pairs (Raft's stable store). For
 // example, one pair is the restore record. Without that record, the node's peers would conclude that the node had never been
 // restored.
-func TestScrubPreservesMetadataInRaftLog(t *testing.T) {
+func TestErasureScrubPreservesRaftStableStore(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		notes := [][]byte{[]byte("dcann-restored"), []byte("dcann-recovered")}

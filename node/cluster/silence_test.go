@@ -39,7 +39,7 @@ func TestStalledSnapshotDoesNotBlockReceiver(t *testing.T) {
 }
 
 // CompareStates waits for a node that scans slowly, but gives up on a node that has not responded for 20 s.
-func TestStateCheckWaitsOnlyForResponsiveNodes(t *testing.T) {
+func TestStateComparisonWaitsOnlyForResponsiveNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		network.timeout = time.Hour

@@ -210,7 +210,7 @@ func (c *Cluster) startLocalLoops(filter *transport.FilteringTransport) {
 	c.life.Go(func() { c.reads.serveRounds(c.reads.followerRounds, c.reads.askLeader) })
 
 	if c.cfg.ScrubEvery > 0 {
-		c.life.Go(c.scrubber.ScrubTablesPeriodically)
+		c.life.Go(c.scrubber.ScrubSSTablesPeriodically)
 		c.life.Go(c.scrubber.ScrubRaftLogPeriodically)
 	}
 }

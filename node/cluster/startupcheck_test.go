@@ -16,7 +16,7 @@ import (
 
 // At startup a node checks that it can reach a majority. n3 has never received a Raft entry, but n1 and n3 together must still
 // count as a majority. Otherwise no leader could be elected.
-func TestFounderWithoutEntriesCountsTowardsStartupQuorum(t *testing.T) {
+func TestVoterWithEmptyRaftLogCountsInStartupCheck(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		for _, other := range []string{"n1", "n2"} {
@@ -74,7 +74,7 @@ func TestStartupCheckUsesCurrentVoters(t *testing.T) {
 }
 
 // A node receives hello requests from its peers during Recover, when Raft is not running. These requests must not crash the node.
-func TestRecoveringNodeSurvivesHelloFromPeer(t *testing.T) {
+func TestPeerRPCDoesNotCrashOfflineRecovery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startClusterOn(t, 3, newNet(), nil, nil)
 		f.waitSettled()

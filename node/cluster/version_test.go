@@ -104,7 +104,7 @@ func TestNewRegistryStartsAtNewestClusterVersion(t *testing.T) {
 // A registry starts at the highest cluster version even if one of its founding nodes misses the first election. That node waits
 // for the leader to admit it, while the leader waits for the node's status report. These two waits must not deadlock. If they
 // did, the registry would start at version 1, which has no proofs.
-func TestLateFounderDoesNotLowerClusterVersion(t *testing.T) {
+func TestBootstrapUsesNewestVersionDespiteLateNode(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		network := newNet()
 		var elected atomic.Bool

@@ -11,26 +11,26 @@ import (
 // during a pause then serves stale reads, and rejects writes based on its stale state.
 func skipLeaderConfirmation(c *cluster.Config) {
 	if c.Net != nil {
-		c.Net = selfConfirmed{c.Net}
+		c.Net = selfConfirmingNetwork{c.Net}
 	}
 }
 
-type selfConfirmed struct{ peerrpc.Network }
+type selfConfirmingNetwork struct{ peerrpc.Network }
 
-func (n selfConfirmed) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
+func (n selfConfirmingNetwork) Connect(address func(string) (string, bool), answer peerrpc.Handler) (peerrpc.Links, error) {
 	links, err := n.Network.Connect(address, answer)
 	if err != nil {
 		return nil, err
 	}
-	return selfConfirmedLinks{links, answer}, nil
+	return selfConfirmingLinks{links, answer}, nil
 }
 
-type selfConfirmedLinks struct {
+type selfConfirmingLinks struct {
 	peerrpc.Links
 	own peerrpc.Handler
 }
 
-func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
+func (l selfConfirmingLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if method == peerrpc.MethodConfirmLeadership {
 		return l.own(ctx, name, method, request)
 	}
@@ -38,9 +38,9 @@ func (l selfConfirmedLinks) Call(ctx context.Context, name, method string, reque
 }
 
 // Probe implements peerrpc.AddressProber.
-func (l selfConfirmedLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
+func (l selfConfirmingLinks) Probe(ctx context.Context, name, address, method string, request []byte) ([]byte, error) {
 	return l.Links.(peerrpc.AddressProber).Probe(ctx, name, address, method, request)
 }
 
 // Interrupt implements peerrpc.RaftReceiveInterrupter.
-func (l selfConfirmedLinks) Interrupt() { l.Links.(peerrpc.RaftReceiveInterrupter).Interrupt() }
+func (l selfConfirmingLinks) Interrupt() { l.Links.(peerrpc.RaftReceiveInterrupter).Interrupt() }

@@ -85,7 +85,7 @@ func TestCleanupKeepsOperatorFiles(t *testing.T) {
 	}
 }
 
-func TestOpenDoesNotAdviseResetAfterSystemError(t *testing.T) {
+func TestOpenFileLimitIsNotReportedAsCorruption(t *testing.T) {
 	stateDir, err := OpenDir(vfs.Default, t.TempDir())
 	if err != nil {
 		t.Fatal(err)

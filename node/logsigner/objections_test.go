@@ -64,7 +64,7 @@ func TestUnreadableObjectionsFileIsNotOverwritten(t *testing.T) {
 }
 
 // Given two versions of the same objection, merge keeps the later one, whatever the order of the arguments.
-func TestMergeReturnsNewerVersionOfObjection(t *testing.T) {
+func TestMergingWitnessObjectionsKeepsLatestState(t *testing.T) {
 	t.Parallel()
 	// These are successive versions of one objection, from the earliest to the latest.
 	steps := []Objection{{}, {Overruled: true}, {Overruled: true, Ended: true}, {Generation: 1}, {Generation: 1, Overruled: true}}
@@ -78,7 +78,7 @@ func TestMergeReturnsNewerVersionOfObjection(t *testing.T) {
 }
 
 // The guard file records the last checkpoint that was signed. Its optional second line has a format version.
-func TestSignerValidatesVersionOfGuardFile(t *testing.T) {
+func TestSignerRejectsGuardFileFromNewerRelease(t *testing.T) {
 	t.Parallel()
 	c := proof.Checkpoint{Origin: "registry.example/xa", Epoch: 1, Size: 5, Root: merkle.Hash{5}}
 	first := fmt.Sprintf(guardFormat, c.Epoch, c.Size, c.Root)

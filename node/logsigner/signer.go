@@ -30,7 +30,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Signer signs checkpoints for one node. Only one goroutine at a time may call SignCheckpoint or SignWithConfigIndex.
+// Signer signs checkpoints for one node. Only one goroutine at a time may call SignCheckpoint or SignAndRecordConfigIndex.
 type Signer struct {
 	Host string     // the operator's part of the origin: see CheckOriginHost
 	Key  jws.Signer // an Ed25519 key, either read from a file or kept in a hardware module
@@ -65,12 +65,12 @@ func CheckOriginHost(host string) error {
 //   - c has a lower timeline number than the last signed checkpoint;
 //   - c is in the same timeline as the last signed checkpoint, but does not extend it.
 func (s *Signer) SignCheckpoint(c proof.Checkpoint, log StoredLog) (string, error) {
-	return s.SignWithConfigIndex(c, log, 0)
+	return s.SignAndRecordConfigIndex(c, log, 0)
 }
 
-// SignWithConfigIndex is like SignCheckpoint, and also records raftConfigIndex in the guard file, for LastSignedCheckpoint.
+// SignAndRecordConfigIndex is like SignCheckpoint, and also records raftConfigIndex in the guard file, for LastSignedCheckpoint.
 // raftConfigIndex is the Raft index of the cluster's current configuration, or 0 if that index is unknown.
-func (s *Signer) SignWithConfigIndex(c proof.Checkpoint, log StoredLog, raftConfigIndex uint64) (string, error) {
+func (s *Signer) SignAndRecordConfigIndex(c proof.Checkpoint, log StoredLog, raftConfigIndex uint64) (string, error) {
 	signer, err := s.signer(c.Origin)
 	if err != nil {
 		return "", err

@@ -120,7 +120,7 @@ func (l starvedLog) CheckRoot(size int64, root merkle.Hash) error {
 	return l.fakeLog.CheckRoot(size, root)
 }
 
-func TestSignerDoesNotAdviseResetAfterSystemError(t *testing.T) {
+func TestSignerDoesNotBlameNodeDataForOpenFileLimit(t *testing.T) {
 	log := fakeLog{5: {5}, 6: {6}}
 	n := &Signer{Key: testkit.Key(), GuardPath: filepath.Join(t.TempDir(), "guard")}
 	sign := func(size int64, in StoredLog) error {

@@ -101,7 +101,7 @@ func TestWitnessesMustConfirmThatLogIsCurrent(t *testing.T) {
 
 // A refusal to cosign is an objection only if it shows that the witness has seen a different history. Status 409 reports a
 // conflict with the witness's checkpoint. Status 422 rejects the proof or, from an auditor, the log's content.
-func TestWitnessRejectionIsObjectionOnlyIfLogIsForked(t *testing.T) {
+func TestWitnessObjectsOnlyIfItHasSeenDifferentLog(t *testing.T) {
 	t.Parallel()
 	r := rogue.New()
 	old := r.SealAndSnapshot()

@@ -91,7 +91,7 @@ func (r remote) RemoteAddr() net.Addr { return r.addr }
 // There are four slots for unauthenticated connections. When they are full, the oldest connection of the largest group is
 // evicted. Connections are grouped first by whether the address is a member's, then by address, and then as idle or handshaking.
 // Each case adds connections in order, and lists the ones that remain.
-func TestOldestConnectionOfLargestGroupIsEvicted(t *testing.T) {
+func TestEvictionPrefersAddressWithMostConnections(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		// The fields add and remaining are lists of addresses. A "!" marks a connection that has started its handshake. 10.0.0.1

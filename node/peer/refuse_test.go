@@ -385,7 +385,7 @@ func TestOldestUnauthenticatedConnectionIsClosedAtLimit(t *testing.T) {
 	})
 }
 
-func TestUnacceptedConnectionIsClosed(t *testing.T) {
+func TestConnectionIsClosedIfNoServerCallsAccept(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		ca := newTestAuthority(t)

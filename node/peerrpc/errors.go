@@ -52,15 +52,15 @@ func (e *DialError) Unwrap() error { return e.Err }
 
 // WrapAsPlannedStop wraps the error of a node that is being stopped on purpose, so that other nodes treat it as routine.
 // IsPlannedStop recognises the error even after it has crossed an RPC.
-func WrapAsPlannedStop(err error) error { return planned{err} }
+func WrapAsPlannedStop(err error) error { return plannedStopError{err} }
 
-type planned struct{ error }
+type plannedStopError struct{ error }
 
-func (p planned) Unwrap() error { return p.error }
+func (p plannedStopError) Unwrap() error { return p.error }
 
 // IsPlannedStop reports whether err was wrapped by WrapAsPlannedStop.
 func IsPlannedStop(err error) bool {
-	_, marked := errors.AsType[planned](err)
+	_, marked := errors.AsType[plannedStopError](err)
 	return marked
 }
 

@@ -47,9 +47,9 @@ func PlanAddNodes(deps Dependencies, clusterDir string, newNodes []Node, options
 	return &AddNodesPlan{Cluster: d, added: newNodes, voters: voters}, nil
 }
 
-// VoterConfigFile returns the path of an existing voter's settings file. The operator can use that voter to add the new nodes to
-// the cluster.
-func (a *AddNodesPlan) VoterConfigFile() string { return a.voters[0].file }
+// ExistingVoterConfigFile returns the path of an existing voter's settings file. The operator can use that voter to add the new
+// nodes to the cluster.
+func (a *AddNodesPlan) ExistingVoterConfigFile() string { return a.voters[0].file }
 
 // Write creates the directories of the new nodes.
 func (a *AddNodesPlan) Write() (err error) {

@@ -42,7 +42,7 @@ func TestRestoreOmitsOnlyUnverifiableWrites(t *testing.T) {
 }
 
 // A busy leader puts a seal and client writes into the same Raft entry. Only the unproved commands after the seal are omitted.
-func TestRestoreOmitsUnprovedCommandsThatShareEntryWithSeal(t *testing.T) {
+func TestRestoreOmitsUnprovedWritesAfterSealInSameBatch(t *testing.T) {
 	c := newChronicle(t, state.MaxClusterVersion)
 	for range 3 {
 		c.add(c.zone(), seal(), c.zone())

@@ -14,7 +14,7 @@ type backupQueue struct {
 	env       backups.Env
 	plan      backups.RestorePlan
 	waiting   []backups.Backup // best first; never empty
-	postponed map[string]bool  // the paths of backups that were already postponed (see backups.IsAbandonedRead)
+	postponed map[string]bool  // the paths of backups that were already postponed (see backups.IsAbandonedForSubstitute)
 	firstErr  error
 }
 
@@ -63,7 +63,7 @@ func (q *backupQueue) replaceHead(failure error) error {
 	}
 
 	switch {
-	case backups.IsAbandonedRead(failure):
+	case backups.IsAbandonedForSubstitute(failure):
 		q.postponed[failed.Path()] = true
 		substitutes = append(substitutes, failed)
 	case errors.Is(failure, registry.Unavailable) && len(substitutes) > 0 && !q.postponed[failed.Path()]:

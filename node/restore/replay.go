@@ -156,7 +156,7 @@ type replayer struct {
 	stopped  bool            // the replay reached an entry after Restore.Until
 	unusable []unusableFile
 
-	postponed map[string]bool // the paths of files that were already postponed: see backups.IsAbandonedRead
+	postponed map[string]bool // the paths of files that were already postponed: see backups.IsAbandonedForSubstitute
 	suspects  map[string]bool // the backup series in which a file has failed (each node has its own series)
 }
 

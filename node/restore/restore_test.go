@@ -114,7 +114,7 @@ func TestChangeFileDirectoryCanBeOverridden(t *testing.T) {
 	h.expectState(t, f, 4)
 }
 
-func TestPlanFailsIfChangeFileCannotBeDecrypted(t *testing.T) {
+func TestRestorePlanFailsOnUndecryptableChangeFile(t *testing.T) {
 	h := newHistory(t)
 	for _, test := range []struct {
 		files string

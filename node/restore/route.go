@@ -33,7 +33,7 @@ func (r *replayer) applyAll(ctx context.Context, files []backups.ChangeFile) err
 		r.suspects[f.Series] = true
 
 		switch {
-		case backups.IsAbandonedRead(err):
+		case backups.IsAbandonedForSubstitute(err):
 			r.postponed[f.Path()] = true
 		case errors.Is(err, registry.Unavailable) && len(r.substitutes(failed)) > 0:
 			return nil // the substitutes were unavailable too, throughout the retry period

@@ -185,7 +185,7 @@ func errorOf(_ Result, err error) error { return err }
 
 // If a provider changes its URL or is suspended, the strands that it stores reflect the change, and their cached views become
 // stale.
-func TestProviderChangeInvalidatesCachedViews(t *testing.T) {
+func TestProviderUpdateInvalidatesCachedPassports(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

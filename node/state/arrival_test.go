@@ -15,7 +15,7 @@ import (
 // The test uses a copy of registry xa from before the passport was created. That copy must reject the passport's return from xb.
 // Otherwise it would stage the history under an identifier that it still considers free. If a record were then created with that
 // identifier, purging the staged rows would destroy the record.
-func TestHomeRegistryRejectsArrivalOfUnknownPassport(t *testing.T) {
+func TestPassportCannotReturnToRegistryThatNeverHadIt(t *testing.T) {
 	n := newNetwork(t)
 	unaware := n.fork(n.xa)
 	alice := n.xa.createPassport()

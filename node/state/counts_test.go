@@ -105,7 +105,7 @@ func TestPassportsAreRecountedAfterWritesByOlderRelease(t *testing.T) {
 }
 
 // classOf reads the kind and status from a stored row. That must also work for a row with a list of moves.
-func TestMovedPassportIsClassifiedByKindAndStatus(t *testing.T) {
+func TestKindAndStatusAreReadFromMovedPassportRow(t *testing.T) {
 	lineage := lineageRow{
 		Kind:   codeOf(kindCodes, registry.Passport),
 		Status: codeOf(statusCodes, registry.Moved),
@@ -121,7 +121,7 @@ func TestMovedPassportIsClassifiedByKindAndStatus(t *testing.T) {
 }
 
 // An application is an organisation that waits for a decision on its accreditation.
-func TestPendingApplicationsAreCounted(t *testing.T) {
+func TestOrganisationsAwaitingAccreditationAreCounted(t *testing.T) {
 	fx := newFixture(t)
 
 	// expect checks the number of applications and the time of the oldest, and lets a minute pass.

@@ -512,7 +512,7 @@ func TestLogBeginsWithCurrentPolicyAfterUpgrade(t *testing.T) {
 
 // A seal may change the Merkle trees after BackfillMerkleTrees has loaded them. The backfill must not report the changed rows as
 // corruption.
-func TestBackfillTreesToleratesConcurrentSeal(t *testing.T) {
+func TestMerkleBackfillToleratesConcurrentSeal(t *testing.T) {
 	t.Parallel()
 	fx := fixtureAtVersion1(t, openMem(t, vfs.NewMem()), testkit.Key())
 	defer fx.store.Close()

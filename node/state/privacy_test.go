@@ -200,7 +200,7 @@ func TestNumberOfDatabaseReadsDoesNotLeakPrivateStrand(t *testing.T) {
 
 // Anybody can copy a public disclosure into their own record. The copy and the original strand must have different subjects in
 // the log.
-func TestCopiedDisclosureHasDifferentSubjectHash(t *testing.T) {
+func TestPassportsWithSameDisclosureHaveSeparateLogSubjects(t *testing.T) {
 	t.Parallel()
 	fx := newFixture(t)
 	o := fx.createProvider("Vault")

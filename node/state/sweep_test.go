@@ -171,7 +171,7 @@ func TestVersion1StateHashIsUnchanged(t *testing.T) {
 
 // At cluster version 1, a registry could lose the count of a strand's acceptances. After the upgrade it must recover the count,
 // so that new acceptances do not overwrite the stored ones.
-func TestUpgradeRecoversLostAcceptanceCount(t *testing.T) {
+func TestAcceptanceNumbersAreNotReusedAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	b := newBacklog(t, 1)
 	b.sendAgain()

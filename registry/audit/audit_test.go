@@ -140,10 +140,10 @@ func TestAuditDetectsEachRuleViolation(t *testing.T) {
 	// Two malformed logs: one without its final seal, and one whose time goes back.
 	r := rogue.New()
 	v := r.SealAndSnapshot()
-	wantViolation(t, r, ruleEvidence(v.WithLeaves(v.Leaves[:v.Size-1])), "does not end in a seal")
+	wantViolation(t, r, ruleEvidence(v.WithReplacedLog(v.Leaves[:v.Size-1])), "does not end in a seal")
 
 	backdated := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.Key{}, 0, 1, [32]byte{}))
-	wantViolation(t, r, ruleEvidence(v.WithLeaves(append(v.Leaves, backdated))), "ms before")
+	wantViolation(t, r, ruleEvidence(v.WithReplacedLog(append(v.Leaves, backdated))), "ms before")
 }
 
 // falseEvidence returns an honest registry and false evidence against it. The evidence mixes checkpoints that the
@@ -227,10 +227,10 @@ func TestForkIsDetectedAtEveryLogSize(t *testing.T) {
 	leaves := other.SealAndSnapshot().Leaves
 
 	for n := int64(1); n <= v.Size; n++ {
-		large := v.WithLeaves(v.Leaves[:n])
+		large := v.WithReplacedLog(v.Leaves[:n])
 		tiles := func(proof.Checkpoint) merkle.Tiles { return large }
 		for m := int64(1); m <= n; m++ {
-			honest := v.WithLeaves(v.Leaves[:m])
+			honest := v.WithReplacedLog(v.Leaves[:m])
 			if err := Compare(large.Checkpoint, honest.Checkpoint, tiles); err != nil {
 				t.Fatalf("honest log at sizes %d and %d: got %v, want no error", m, n, err)
 			}
@@ -240,7 +240,7 @@ func TestForkIsDetectedAtEveryLogSize(t *testing.T) {
 				t.Errorf("the proof from size %d to %d claims another root", m, n)
 			}
 
-			forked := v.WithLeaves(leaves[:m])
+			forked := v.WithReplacedLog(leaves[:m])
 			misbehaviour := Compare(forked.Checkpoint, large.Checkpoint, tiles).(*MisbehaviourError)
 			wantViolation(t, r, misbehaviour.Evidence.Line(), "has forked")
 		}

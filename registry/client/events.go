@@ -54,7 +54,7 @@ func (c *Client) Events(ctx context.Context, options Follow, onEvent func(wire.E
 
 	for {
 		err := r.read(ctx)
-		stop, stops := errors.AsType[stopped](err)
+		stop, stops := errors.AsType[callbackError](err)
 		switch {
 		case stops:
 			return stop.error
@@ -138,7 +138,7 @@ func (r *reader) event(line []byte) error {
 	}
 	r.advance(e.Cursor)
 	if err := r.each(e); err != nil {
-		return stopped{err}
+		return callbackError{err}
 	}
 	return nil
 }

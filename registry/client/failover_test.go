@@ -417,7 +417,7 @@ func TestFreshnessIsTakenFromResponseHeaders(t *testing.T) {
 	}
 }
 
-func TestSubmitReturnsIndex(t *testing.T) {
+func TestSubmitResultIncludesIndexFromHeader(t *testing.T) {
 	t.Parallel()
 	c := clientOf(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set(wire.HeaderIndex, "42")

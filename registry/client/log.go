@@ -72,7 +72,7 @@ func (s *tileSet) Tile(name merkle.Tile) ([]byte, error) {
 // each tile on first use, and is not safe for concurrent use.
 func (c *Client) Tiles(ctx context.Context, checkpoint proof.Checkpoint) merkle.Tiles {
 	fetched := make(map[merkle.Tile][]byte)
-	return tiles(func(t merkle.Tile) (_ []byte, err error) {
+	return tilesFunc(func(t merkle.Tile) (_ []byte, err error) {
 		t.Width = 0
 		if fetched[t] == nil {
 			fetched[t], err = c.tile(ctx, checkpoint, t, len(merkle.Hash{}))
@@ -115,7 +115,7 @@ func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, i
 	return raw, nil
 }
 
-// The type tiles adapts a function to merkle.Tiles.
-type tiles func(merkle.Tile) ([]byte, error)
+// tilesFunc adapts a function to merkle.Tiles.
+type tilesFunc func(merkle.Tile) ([]byte, error)
 
-func (f tiles) Tile(t merkle.Tile) ([]byte, error) { return f(t) }
+func (f tilesFunc) Tile(t merkle.Tile) ([]byte, error) { return f(t) }

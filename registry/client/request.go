@@ -157,7 +157,7 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	defer res.Body.Close()
 
 	read := bytes.NewBuffer(make([]byte, 0, min(max(res.ContentLength, 0), r.limit, maxAnswer)+bytes.MinRead))
-	_, err = read.ReadFrom(io.LimitReader(progress{res.Body, r.alive}, r.limit+1))
+	_, err = read.ReadFrom(io.LimitReader(progressReader{res.Body, r.alive}, r.limit+1))
 	body := read.Bytes()
 	switch {
 	case err != nil:
@@ -171,13 +171,13 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 	return answer{res, body}, r.checkForm(res, body)
 }
 
-// progress is a Reader that calls alive() after each read.
-type progress struct {
+// progressReader is a Reader that calls alive() after each read.
+type progressReader struct {
 	io.Reader
 	alive func()
 }
 
-func (p progress) Read(b []byte) (int, error) {
+func (p progressReader) Read(b []byte) (int, error) {
 	defer p.alive()
 	return p.Reader.Read(b)
 }

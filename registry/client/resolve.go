@@ -37,7 +37,7 @@ func (c *Client) Resolve(ctx context.Context, recordIDs []registry.ID, onResult 
 		b := &resolveBatch{client: c, ids: some, each: onResult, began: time.Now(), down: down,
 			held: map[int]heldLine{}, unreachable: map[registry.ID]bool{}}
 		err := b.run(ctx)
-		if s, ok := err.(stopped); ok {
+		if s, ok := err.(callbackError); ok {
 			return s.error
 		}
 		if err != nil {
@@ -86,10 +86,11 @@ type heldLine struct {
 // errHeldFull aborts a request when the buffered results exceed maxHeldBytes.
 var errHeldFull = errors.New("too many answers are held")
 
-// The method run delivers all results, or returns an error. If the callback fails, its error is wrapped in the type "stopped".
+// The method run delivers all results, or returns an error. If the callback fails, its error is wrapped in the type
+// callbackError.
 func (b *resolveBatch) run(ctx context.Context) error {
 	err := b.askUntilFinal(ctx)
-	if _, isStopped := err.(stopped); isStopped {
+	if _, isStopped := err.(callbackError); isStopped {
 		return err
 	}
 	// The caller's deadline has passed, for example because a response stalled. Finished results may still be buffered behind a
@@ -146,7 +147,7 @@ func (b *resolveBatch) askOnce(ctx context.Context) error {
 	}
 
 	err := b.client.retry(request, func(nodes *failover) error { return b.ask(ctx, request, nodes) })
-	_, isStopped := err.(stopped)
+	_, isStopped := err.(callbackError)
 	if !isStopped && request.Err() != nil && ctx.Err() == nil {
 		return nil
 	}
@@ -341,7 +342,7 @@ func (b *resolveBatch) deliver(ctx context.Context, lastTry bool) error {
 		b.heldBytes -= line.size
 		b.delivered++
 		if err := b.each(b.client.followReferral(ctx, line.ResolveLine)); err != nil {
-			return stopped{err}
+			return callbackError{err}
 		}
 	}
 }

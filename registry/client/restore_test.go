@@ -118,7 +118,7 @@ func TestRestoreIsDetectedWhenCursorLacksTimeline(t *testing.T) {
 }
 
 // If a restore has lost the client's last write, the next read fails with a conflict. Later reads succeed.
-func TestOnlyFirstReadFailsAfterLostWrite(t *testing.T) {
+func TestWriteLostInRestoreFailsOnlyNextRead(t *testing.T) {
 	t.Parallel()
 	testkit.RunInVirtualTime(t, func(t *testing.T) {
 		var asked atomic.Value

@@ -113,7 +113,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 				result.Problem.Cause = string(cause.OutcomeUnknown)
 			}
 			if err := each(result); err != nil {
-				return stopped{err}
+				return callbackError{err}
 			}
 			return nil
 		})
@@ -126,13 +126,13 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 		return err
 	})
 
-	if s, ok := errors.AsType[stopped](err); ok {
+	if s, ok := errors.AsType[callbackError](err); ok {
 		return s.error
 	}
 	return r.writes.explain(err)
 }
 
-// The type stopped wraps an error from the caller's callback, so that the error is not mistaken for a registry error and retried.
-type stopped struct{ error }
+// callbackError wraps an error from the caller's callback, so that the error is not mistaken for a registry error and retried.
+type callbackError struct{ error }
 
-func (s stopped) Error() string { return fmt.Sprintf("stopped: %v", s.error) }
+func (s callbackError) Error() string { return fmt.Sprintf("stopped: %v", s.error) }

@@ -43,7 +43,7 @@ func vectors(tb testing.TB) []vector {
 }
 
 // Each message in testdata/vectors.json parses to the listed values, and verifies both here and with the library jwx.
-func TestVectors(t *testing.T) {
+func TestVectorMessagesParseAndVerify(t *testing.T) {
 	t.Parallel()
 	for _, v := range vectors(t) {
 		m, err := Parse([]byte(v.Compact), len(v.Compact))

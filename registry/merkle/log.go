@@ -43,7 +43,7 @@ func OpenLog(size int64, tiles Tiles) (Log, error) {
 	}
 	l := Log{size: size}
 	_, err := tlog.TreeHash(size, tlog.HashReaderFunc(func(indexes []int64) (_ []Hash, err error) {
-		l.edge, err = reader{tiles}.ReadHashes(indexes) // TreeHash reads exactly the hashes that belong in l.edge
+		l.edge, err = tileHashReader{tiles}.ReadHashes(indexes) // TreeHash reads exactly the hashes that belong in l.edge
 		return l.edge, err
 	}))
 	if err != nil {
@@ -114,7 +114,7 @@ func (l Log) ProveInclusion(leafIndex int64, tiles Tiles) ([]Hash, error) {
 		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", leafIndex, l.size)
 	}
 
-	r := reader{tiles}
+	r := tileHashReader{tiles}
 	proof, err := tlog.ProveRecord(l.size, leafIndex, r)
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", leafIndex, err)
@@ -145,7 +145,7 @@ func (l Log) ProveConsistency(oldSize int64, tiles Tiles) ([]Hash, error) {
 	if err != nil {
 		return nil, err
 	}
-	proof, err := tlog.ProveTree(l.size, oldSize, reader{tiles})
+	proof, err := tlog.ProveTree(l.size, oldSize, tileHashReader{tiles})
 	if err != nil {
 		return nil, fmt.Errorf("cannot prove that the log grew from size %d: %w", oldSize, err)
 	}
@@ -194,10 +194,10 @@ func ClaimedOldRoot(proof []Hash, size, oldSize int64) Hash {
 	return tlog.NodeHash(proof[last], ClaimedOldRoot(proof[:last], size-left, oldSize-left))
 }
 
-// reader implements tlog.HashReader on top of tiles. tlog numbers the hashes of all levels in a single sequence.
-type reader struct{ tiles Tiles }
+// tileHashReader implements tlog.HashReader on top of tiles. tlog numbers the hashes of all levels in a single sequence.
+type tileHashReader struct{ tiles Tiles }
 
-func (r reader) ReadHashes(indexes []int64) ([]Hash, error) {
+func (r tileHashReader) ReadHashes(indexes []int64) ([]Hash, error) {
 	hashes := make([]Hash, len(indexes))
 	for i, index := range indexes {
 		at := tlog.TileForIndex(tileHeight, index)

@@ -61,7 +61,7 @@ func proveProvider(t *testing.T, r *rogue.Registry) (*proof.Subject, proof.Check
 	return answer.Record(r.Vault), answer.Checkpoint
 }
 
-func TestLostChangeIsReportedUntilSignedAgain(t *testing.T) {
+func TestChangeLostInRestoreIsReportedUntilSignedAgain(t *testing.T) {
 	backup := rogue.New()
 	backup.UpdateOrDeactivate(backup.Vault, withKeys(backup, "sheet", "laptop", "phone"))
 

@@ -78,7 +78,7 @@ func (a *Access) Append(ctx context.Context, strandURL string, u vault.Upload) (
 		return nil, err
 	}
 
-	body := &hashed{body: u.Body, sum: sha256.New()}
+	body := &hashingReader{body: u.Body, sum: sha256.New()}
 	u.Body = body
 	r, err := s.session.Append(ctx, path, u)
 	if needsNewToken(err) {
@@ -103,15 +103,15 @@ func (a *Access) Append(ctx context.Context, strandURL string, u vault.Upload) (
 	return r, nil
 }
 
-// hashed is a reader that computes the SHA-256 of the bytes read through it.
-type hashed struct {
+// hashingReader is a reader that computes the SHA-256 of the bytes read through it.
+type hashingReader struct {
 	body io.Reader
 
 	mu  sync.Mutex // guards sum: a transport may still read the body after the response has arrived
 	sum hash.Hash
 }
 
-func (h *hashed) Read(p []byte) (int, error) {
+func (h *hashingReader) Read(p []byte) (int, error) {
 	n, err := h.body.Read(p)
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -119,7 +119,7 @@ func (h *hashed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (h *hashed) digest() registry.Digest {
+func (h *hashingReader) digest() registry.Digest {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return registry.DigestOf([sha256.Size]byte(h.sum.Sum(nil)))

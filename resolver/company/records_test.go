@@ -219,7 +219,7 @@ func TestNothingIsAppendedUnlessAllRecordsAreValid(t *testing.T) {
 	s.wantRecords(a, allMonths, "", "2026-01 added [a] 0/0 valid:shop")
 }
 
-func TestUnrelatedStrandIsNotAccessedForRecords(t *testing.T) {
+func TestPurchaseRecordsDoNotAccessEmailStrand(t *testing.T) {
 	s := newScene(t)
 	email, _ := shape.Find("email")
 	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, email.Class)

@@ -11,7 +11,7 @@ import (
 )
 
 // Alice signs a grant on her phone, and renews it on her tablet. The phone's session ends only if the phone's key is removed.
-func TestSessionEndsWhenApprovingKeyIsRemoved(t *testing.T) {
+func TestSessionEndsWhenGrantSigningKeyIsRemoved(t *testing.T) {
 	for name, want := range map[string]grant.Reason{"kept": "", "removed": grant.KeyGone} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(t)

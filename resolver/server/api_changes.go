@@ -55,8 +55,8 @@ func (p *resolverRecords) changes(c *echo.Context) error {
 
 	// ServePage lets only a few requests build their pages at a time.
 	return p.resources.ServePage(c, lookup.FreshnessHeaders{}, lookup.NoEntryLimit, func(ctx context.Context, out *lookup.ThrottledPage) error {
-		changes, _ := p.Resolver.Changes(waiting, cursor)                       // does not block, since the wait has ended
-		limits.ChargeExtraRequests(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
+		changes, _ := p.Resolver.Changes(waiting, cursor)                      // does not block, since the wait has ended
+		limits.ChargeForExtraWork(from, len(changes.Changed)/wire.ResolveCost) // a long page counts as several requests in the rate limit
 		out.Body = lookup.AppendJSON(nil, changes)
 		return out.PauseIfOverloaded(ctx)
 	})

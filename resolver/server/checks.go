@@ -15,12 +15,12 @@ import (
 // ReadinessChecks returns the resolver's readiness checks. A failing country is only a warning, because the other countries are
 // still served.
 func (s *Server) ReadinessChecks() readiness.CheckList {
-	evidence := s.fetchLog.CountEvidenceFiles()
+	evidence := s.fetchLog.CountLogMisbehaviourFiles()
 	return append(zonewatch.ReadinessChecks(s.zone, s.config.Zone.Now()),
-		readiness.Fail.Check("zone", s.checkZone()),
-		readiness.Fail.Check("cache", s.store.check()),
+		readiness.Fail.NewCheck("zone", s.checkZone()),
+		readiness.Fail.NewCheck("cache", s.store.check()),
 		readiness.Warn.NewConditionalCheck("evidence", evidence > 0, fmt.Sprintf("there is evidence of misbehaviour (%d): see dcann evidence", evidence)),
-		readiness.Warn.Check("countries", s.failingCountries()...))
+		readiness.Warn.NewCheck("countries", s.failingCountries()...))
 }
 
 // checkZone returns an error if the root zone is missing or has expired.

@@ -74,7 +74,7 @@ func TestSweepDeletesOnlyExpiredResponses(t *testing.T) {
 	}
 }
 
-func TestCorruptTableMakesHealthCheckFail(t *testing.T) {
+func TestCorruptSSTableMakesHealthCheckFail(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := rogue.Must(openStore(dir, 1, time.Now, slog.New(slog.DiscardHandler)))

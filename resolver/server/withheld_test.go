@@ -12,7 +12,7 @@ import (
 
 // The registry lists both a provider and a passport as withheld. The explorer honours the list only for an organisation that is
 // provably suspended or revoked.
-func TestExplorerHidesWithheldOrganisation(t *testing.T) {
+func TestExplorerWithholdsOnlyInactiveOrganisations(t *testing.T) {
 	const reference = "case &lt;12&gt;"
 	labels := map[registry.OrgStatus]string{
 		registry.OrgActive: "Accredited", registry.OrgSuspended: "Suspended", registry.OrgRevoked: "Revoked",

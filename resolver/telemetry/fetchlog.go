@@ -57,13 +57,13 @@ func NewFetchLogger(log *slog.Logger, cache resolver.Dir, metrics prometheus.Reg
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
 	metrics.MustRegister(l.counts, prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
-		Help: "Files with evidence against a log."}, func() float64 { return float64(l.CountEvidenceFiles()) }))
+		Help: "Files with evidence against a log."}, func() float64 { return float64(l.CountLogMisbehaviourFiles()) }))
 	return l
 }
 
-// CountEvidenceFiles returns the number of evidence files against misbehaving logs. It ignores files with a dot in their name,
-// such as temporary files.
-func (l *FetchLogger) CountEvidenceFiles() int {
+// CountLogMisbehaviourFiles returns the number of evidence files against misbehaving logs. It ignores files with a dot in their
+// name, such as temporary files.
+func (l *FetchLogger) CountLogMisbehaviourFiles() int {
 	all, _ := os.ReadDir(filepath.Join(string(l.cache), string(resolver.Evidence))) // the directory does not exist until a log misbehaves
 	return len(slices.DeleteFunc(all, func(f os.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }

@@ -67,10 +67,10 @@ func (f *File) Registry(ctx context.Context, country registry.Country) (resolver
 // OverrideSigners overrides the signers that the root zone requires. Unlike resolver.Demanding, it lets the signers change over
 // time. Pass a function such as File.Trust.
 func OverrideSigners(zone resolver.Federation, signers func() *proof.Trust) resolver.Federation {
-	return &demanding{Federation: zone, signers: signers}
+	return &overridingFederation{Federation: zone, signers: signers}
 }
 
-type demanding struct {
+type overridingFederation struct {
 	resolver.Federation
 	signers func() *proof.Trust
 	current atomic.Pointer[combined]
@@ -82,7 +82,7 @@ type combined struct {
 	signers *proof.Trust
 }
 
-func (d *demanding) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
+func (d *overridingFederation) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	old := d.current.Load()
 	if signers := d.signers(); old == nil || old.signers != signers {
 		d.current.CompareAndSwap(old, &combined{resolver.Demanding(d.Federation, signers), signers})

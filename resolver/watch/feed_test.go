@@ -10,7 +10,7 @@ import (
 
 // The tests of whole runs are in cmd/dcann/clitest.
 
-func TestRowIsLookedUpDailyDespiteChangeFeed(t *testing.T) {
+func TestRecordTrackedByFeedIsStillLookedUpDaily(t *testing.T) {
 	now := time.Now()
 	proved := &wire.Proof{Origin: "registry.example/xz", AsOf: wire.Time(registry.MillisOf(now))}
 	var r row

@@ -14,8 +14,8 @@ import (
 
 // This file looks up rows in batches, reports their changes, and then stores their results.
 
-// Request is a batch of lookups.
-type Request struct {
+// LookupBatch is a batch of lookups.
+type LookupBatch struct {
 	Items  []Item
 	After  *resolver.Cursor // for resolver.Query; nil until the feed has a cursor
 	Urgent bool             // the feed has already shown the change, so do not wait for the next checkpoint
@@ -94,7 +94,7 @@ func (w *Watch) waiting(p priority) (rows []*row) {
 }
 
 func (w *Watch) start(ctx context.Context, j *job) (err error) {
-	request := Request{After: w.feed.cursor, Urgent: j.priority == urgent}
+	request := LookupBatch{After: w.feed.cursor, Urgent: j.priority == urgent}
 	var ids []registry.ID
 	for _, r := range j.rows {
 		r.busy = true

@@ -24,7 +24,7 @@ type Env struct {
 
 	// Resolve looks up a request's items, and returns the results in the same order. If the whole request fails, it returns the
 	// results received so far, and the error. Up to three calls run concurrently.
-	Resolve func(context.Context, Request) ([]LookupResult, error)
+	Resolve func(context.Context, LookupBatch) ([]LookupResult, error)
 
 	// NextRound is called before each round but the first.
 	NextRound func()

@@ -63,9 +63,10 @@ var (
 	shellCommand = regexp.MustCompile(`(?m)^\S.*(?:\n .*|\ndone$)*`)
 )
 
-// ProcedureCommands returns the commands of ProcedurePages and UpgradingPage, in order, keyed by the title of their section or
-// subsection. It also includes the section "Founding a registry" of RunningPage. A loop, or a chain with &&, is one command.
-func ProcedureCommands(t *testing.T) map[string][]string {
+// DocumentedCommandsBySection returns the commands of ProcedurePages and UpgradingPage, in order, keyed by the title of their
+// section or subsection. It also includes the section "Founding a registry" of RunningPage. A loop, or a chain with &&, is one
+// command.
+func DocumentedCommandsBySection(t *testing.T) map[string][]string {
 	t.Helper()
 	const founding = "Founding a registry"
 	found := map[string][]string{founding: commandsByTitle(t, RunningPage)[founding]}

@@ -61,7 +61,7 @@ func inspectSource(t *testing.T, dirs []string, visit func(file string, n ast.No
 
 // Messages in the libraries must not mention dcann's commands or flags, because other programs use the libraries too. Such advice
 // belongs in an error tag's hint.
-func TestLibrariesDoNotMentionCommandsOrFlags(t *testing.T) {
+func TestLibraryMessagesDoNotMentionCLICommandsOrFlags(t *testing.T) {
 	t.Parallel()
 	command := regexp.MustCompile(`\bdcann [a-z]|--[a-z]`)
 	inspectSource(t, taggingLibraries, func(file string, n ast.Node) {

@@ -49,7 +49,7 @@ func TestGuidesAvoidShellSyntaxThatBreaksInZsh(t *testing.T) {
 
 // Code that accesses files shared between dcann processes must use hostfs, because the plain os calls fail intermittently on
 // Windows.
-func TestSharedFilesAreAccessedThroughHostFS(t *testing.T) {
+func TestFilesSharedByProcessesUseWindowsSafeCalls(t *testing.T) {
 	t.Parallel()
 	plainCall := regexp.MustCompile(`\bos\.(Open|ReadFile|ReadDir|Rename|Remove)\(`)
 	packages := []string{

@@ -14,7 +14,7 @@ import (
 func TestRunbookUsesOnlyStandardCommands(t *testing.T) {
 	t.Parallel()
 	allowed := []string{"dcann", "ssh", "scp", "for", "grep", "mkdir", "printf", "curl"}
-	for title, commands := range e2e.ProcedureCommands(t) {
+	for title, commands := range e2e.DocumentedCommandsBySection(t) {
 		for _, command := range commands {
 			program, _, _ := strings.Cut(command, " ")
 			if !slices.Contains(allowed, program) {
@@ -33,7 +33,7 @@ func TestRunbookCommandsAreSafeOnProductionServers(t *testing.T) {
 		"writes a node's data as root, without runuser": regexp.MustCompile(`example dcann (restore|cluster (reset|recover))`),
 	}
 
-	for title, commands := range e2e.ProcedureCommands(t) {
+	for title, commands := range e2e.DocumentedCommandsBySection(t) {
 		for mistake, pattern := range mistakes {
 			if i := slices.IndexFunc(commands, pattern.MatchString); i >= 0 {
 				t.Errorf("%s: %q %s", title, commands[i], mistake)
@@ -49,7 +49,7 @@ func TestRestoreOntoNewServersNeedsFewCommands(t *testing.T) {
 		"Set up new servers", "Restoring from a bucket", "Start the nodes", "Before you reopen", "The new log", "Checking the result",
 	}
 	page := e2e.ReadFile(t, "docs/disaster.md")
-	procedures := e2e.ProcedureCommands(t)
+	procedures := e2e.DocumentedCommandsBySection(t)
 	loopSyntax := regexp.MustCompile(`^for [^;]*; do|^done$`)
 
 	count := 0

@@ -21,12 +21,12 @@ type CoalitionClient struct {
 	transport http.RoundTripper
 }
 
-// FetchCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the
+// DiscoverCoalition downloads a coalition's offer and questions from its accredited domain, and checks the questions against the
 // digest in the offer. The "coalition" parameter must hold the verified record of the company with the given ID.
 //
 // A coalition can point its domain at any address, so the transport must block requests to internal hosts. The error's kind is
 // NotFound if the company is not a coalition.
-func FetchCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, coalition grant.Party, now time.Time) (*CoalitionClient, error) {
+func DiscoverCoalition(ctx context.Context, transport http.RoundTripper, id registry.ID, coalition grant.Party, now time.Time) (*CoalitionClient, error) {
 	if coalition.Record == nil || coalition.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}

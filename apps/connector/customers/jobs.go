@@ -373,8 +373,8 @@ func (t *tx) fanOut(j Job, some []storage.KeyValue[registry.ID]) {
 	}
 }
 
-// PassportToCheck returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
-func (q JobQueue) PassportToCheck(ctx context.Context, j Job) (passport registry.ID, _ error) {
+// PassportOfJob returns the passport of a CheckPassport job, or ErrNotFound if its holder is no longer a customer.
+func (q JobQueue) PassportOfJob(ctx context.Context, j Job) (passport registry.ID, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		if !t.Get(subjects+j.Subject, &passport) {
 			t.RecordError(ErrNotFound)

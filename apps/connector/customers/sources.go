@@ -39,8 +39,8 @@ func (t *tx) addVault(provider registry.ID) {
 	}
 }
 
-// AddVault stores an accredited provider, so that the connector starts reading its grant feed.
-func (s FeedCursorStore) AddVault(ctx context.Context, provider registry.ID) error {
+// FollowGrantFeed stores an accredited provider, so that the connector starts reading its grant feed.
+func (s FeedCursorStore) FollowGrantFeed(ctx context.Context, provider registry.ID) error {
 	return s.db.update(ctx, func(t *tx) { t.addVault(provider) })
 }
 
@@ -232,8 +232,8 @@ func (s FeedCursorStore) DropCursorAndScheduleScan(ctx context.Context, country 
 	})
 }
 
-// IsAboutCustomer reports whether a registry event is about a customer's passport.
-func (s FeedCursorStore) IsAboutCustomer(ctx context.Context, e wire.Event) (isCustomer bool, _ error) {
+// IsEventAboutCustomer reports whether a registry event is about a customer's passport.
+func (s FeedCursorStore) IsEventAboutCustomer(ctx context.Context, e wire.Event) (isCustomer bool, _ error) {
 	err := s.db.view(ctx, func(t *tx) { isCustomer = t.has(subjects + e.Subject.String()) })
 	return isCustomer, err
 }

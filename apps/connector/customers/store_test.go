@@ -101,7 +101,7 @@ func TestCursorExpiresWhenUnreadEventsArePruned(t *testing.T) {
 
 // The feed page revokes grant 1, and reports changed data for grants 1 and 2. It must take effect only if it comes from the
 // grants' vault, did(0).
-func TestFeedPageIsAppliedOnlyIfVaultMatches(t *testing.T) {
+func TestGrantFeedAffectsOnlyGrantsAtItsOwnVault(t *testing.T) {
 	s, now := newStore(t)
 	late := &grant.Receipt{ReceiptContent: grant.ReceiptContent{Grant: "1", Event: grant.EventRevoked, Iat: now.Unix() + 1e9}}
 	page := customers.FeedPage{Next: "a", Receipts: []*grant.Receipt{late}, Changed: []grant.Name{"1", "2"}}
@@ -124,7 +124,7 @@ func TestFeedPageIsAppliedOnlyIfVaultMatches(t *testing.T) {
 	}
 }
 
-func TestWebhookIsQueuedForAppMissingFromLocalSettings(t *testing.T) {
+func TestWebhookIsQueuedForAppOfAnotherConnector(t *testing.T) {
 	rows := newRows(t)
 	open := func(a customers.Application) *customers.Store {
 		return rogue.Must(customers.Open(t.Context(), rows, nil, customers.Options{Applications: []customers.Application{a}}))

@@ -109,16 +109,16 @@ func (p *Provider) now() time.Time { return p.config.Store.Now() }
 func withOAuthHeaders(challenge string, next http.Handler) http.Handler {
 	return http.MaxBytesHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
-		next.ServeHTTP(challenger{w, challenge}, r)
+		next.ServeHTTP(wwwAuthenticateWriter{w, challenge}, r)
 	}), maxForm)
 }
 
-type challenger struct {
+type wwwAuthenticateWriter struct {
 	http.ResponseWriter
 	challenge string
 }
 
-func (c challenger) WriteHeader(status int) {
+func (c wwwAuthenticateWriter) WriteHeader(status int) {
 	if status == http.StatusUnauthorized {
 		c.Header().Set("WWW-Authenticate", c.challenge)
 	}

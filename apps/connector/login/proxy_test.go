@@ -14,7 +14,7 @@ import (
 )
 
 // An image, fetch, frame or prefetch request must get a 403 and no cookie, and must not use up the wallet's response.
-func TestBackgroundRequestsCannotStartOrFinishLogin(t *testing.T) {
+func TestSubresourceOrPrefetchCannotStartOrFinishLogin(t *testing.T) {
 	s := newFixture(t)
 	b := s.browser()
 	type fetchHeaders struct{ dest, mode, purpose string }

@@ -93,7 +93,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 	follow := client.Follow{After: after, Live: true, Seals: true, Disconnected: func(err error) { f.fail(country, err) }}
 	return nodes.Events(ctx, follow, func(e wire.Event) error {
 		f.failing.set(string(country), nil)
-		concerns, err := sources.IsAboutCustomer(ctx, e)
+		concerns, err := sources.IsEventAboutCustomer(ctx, e)
 		if err != nil || !concerns && time.Since(stored) < time.Minute {
 			return err
 		}
@@ -105,7 +105,7 @@ func (f *feeds) stream(ctx context.Context, country registry.Country) error {
 // checkPassport ends each sign-in whose key has been removed from the customer's passport. It also ensures that the connector
 // follows the event stream of the passport's country.
 func checkPassport(ctx context.Context, c Config, j customers.Job) error {
-	passport, err := c.Store.JobQueue().PassportToCheck(ctx, j)
+	passport, err := c.Store.JobQueue().PassportOfJob(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
 		return nil
 	}

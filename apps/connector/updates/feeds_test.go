@@ -14,7 +14,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestSignOutIsDetectedAfterRegistryRestore(t *testing.T) {
+func TestDeactivationIsDetectedAfterRegistryRestore(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		deactivated, active := s.newCustomer(s.vault), s.newCustomer(s.vault)

@@ -197,7 +197,7 @@ func TestSuccessorOfRevokedGrantGetsNewPermissionID(t *testing.T) {
 	})
 }
 
-func TestGrantForOfferIsStoredOnlyIfTermsMatch(t *testing.T) {
+func TestAcceptedOfferIsIgnoredIfTermsWereAltered(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		s := newFixture(t)
 		alteredTerms := s.acceptOffer(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })

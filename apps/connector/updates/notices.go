@@ -81,7 +81,7 @@ func (n *notices) meet(ctx context.Context, provider registry.ID) error {
 	p := resolver.Party(n.config.Resolver.Find(ctx, string(provider), resolver.Query{RecordOnly: true}))
 	switch {
 	case p.ActiveProvider():
-		return n.config.Store.FeedCursorStore().AddVault(ctx, provider)
+		return n.config.Store.FeedCursorStore().FollowGrantFeed(ctx, provider)
 	case p.Unproved != nil && p.Unproved.Reason != grant.CountrySuspended:
 		return p.Unproved
 	}

@@ -134,7 +134,7 @@ func (s *fixture) pauseAll(n int) (all []*holder) {
 
 // When the company's accredited scope changes, the connector checks each grant once. All vaults share one rate limit, and the
 // connector does not look up the holders.
-func TestGrantChecksAreThrottledAfterScopeChange(t *testing.T) {
+func TestGrantChecksAfterAccreditationChangeAreThrottled(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		const n = 12
 		s, counter := newCountedFixture(t)
@@ -253,7 +253,7 @@ func TestRoutineJobsPauseWhileHSMIsBusy(t *testing.T) {
 
 // After a routine grant check, the cached access is still usable without a registry lookup, even if the vault was down during the
 // check.
-func TestCachedAccessSurvivesRoutineGrantCheck(t *testing.T) {
+func TestBackgroundGrantCheckKeepsVaultSessionCached(t *testing.T) {
 	gatetest.RunInSynctest(t, func(t *testing.T) {
 		for _, vaultDown := range []bool{false, true} {
 			s := newFixture(t)

@@ -210,7 +210,7 @@ func (s *fixture) acceptSlowly() {
 
 // Each delivery takes one second, so 32 workers deliver 320 new webhooks in ten seconds. Retries may take three seconds longer,
 // because their concurrency must first grow from 4 to 32.
-func TestRetriesAreAlmostAsFastAsFirstAttempts(t *testing.T) {
+func TestRetryConcurrencyGrowsAfterApplicationRecovers(t *testing.T) {
 	withSender(t, func(registry.ID) int { return http.StatusBadGateway }, func(s *fixture) {
 		const n = 320
 		for i := range n {

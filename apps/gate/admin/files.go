@@ -26,7 +26,7 @@ func listDamaged(ctx context.Context, g *gate.Gate, checkFirst bool, w io.Writer
 
 func findOrphans(ctx context.Context, g *gate.Gate, c Request) ([]gate.Orphan, error) {
 	if c.Quick {
-		small, err := g.CustomerManager().IsVaultSmall(ctx)
+		small, err := g.CustomerManager().IsVaultSmallEnoughToScan(ctx)
 		if err != nil {
 			return nil, err
 		}

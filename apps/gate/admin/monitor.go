@@ -108,7 +108,7 @@ func (m *Monitor) ReadinessChecks() readiness.CheckList {
 	if err == nil && last == nil {
 		err = fmt.Errorf("the gate %w", readiness.ErrStarting)
 	}
-	return append(readiness.CheckList{readiness.Fail.Check("responsive", err)}, last...)
+	return append(readiness.CheckList{readiness.Fail.NewCheck("responsive", err)}, last...)
 }
 
 // CheckResponsive returns an error if no readiness poll has finished recently, as when the gate's disk hangs.

@@ -238,7 +238,7 @@ func TestRestoreSkipsDamagedFileButFailsOnWrongKey(t *testing.T) {
 }
 
 // To simulate a change file that is unreadable but may be intact, the test encrypts one to a different key.
-func TestRestoreBypassesUnreadableChangeFile(t *testing.T) {
+func TestRestoreUsesOtherChangeFilesIfOneIsUnreadable(t *testing.T) {
 	f := newJournalFixture(t)
 	f.backUp(firstGate, "1")
 	middle := f.copy(firstGate, "12")
@@ -397,7 +397,7 @@ func TestRestoreSkipsUndecryptableJournalOfRetiredGate(t *testing.T) {
 	f.expectWarning("left out")
 }
 
-func TestEncryptedChangeFileIsPreferredInBucket(t *testing.T) {
+func TestRestoreFromBucketPrefersEncryptedChangeFile(t *testing.T) {
 	whole := changeFile{JournalOrigin: firstGate, Whole: true, End: position{Offset: 10}}
 	bucket := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		const version = "<Version><Key>%s</Key><IsLatest>true</IsLatest></Version>"

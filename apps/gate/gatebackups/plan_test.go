@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/internal/backups"
 )
 
-func TestChoiceOfBackupDependsOnFileStorage(t *testing.T) {
+func TestRestoreOfLocalFilesPrefersBackupWithFiles(t *testing.T) {
 	const older = "gate-a-20260101T000000Z-aaaaaaaaaaaa.backup"
 	const withoutFiles = "gate-a-without-files-20260102T000000Z-aaaaaaaaaaaa.backup"
 	const damaged = "gate-a-20260103T000000Z-aaaaaaaaaaaa.damaged.backup"
@@ -62,7 +62,7 @@ func entriesOf(t *testing.T, journals []io.Reader) string {
 // A plain copy is a journal file that was copied with a tool such as rsync. Like any copy, it makes the restore pause the grants.
 // It can also be outdated, because "rsync --ignore-existing" copies new change files but never updates the journal. Here the
 // change files hold the entries 1 and 2.
-func TestPlainJournalCopyIsSupplementedByChangeFiles(t *testing.T) {
+func TestRestoreAddsChangeFilesToManualJournalCopy(t *testing.T) {
 	const leftOut = "is left out"
 	for name, test := range map[string]struct {
 		plain                                                   string // the plain copy's entries

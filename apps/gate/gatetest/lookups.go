@@ -35,14 +35,14 @@ func (u *underWay) between(f func()) error {
 	}))
 }
 
-// countedTrust is a resolver.Trust that counts each lookup as in flight until the lookup's context ends. It ignores a context
-// without a deadline, because such a context lives as long as the resolver.
-type countedTrust struct {
+// lookupCountingTrust is a resolver.Trust that counts each lookup as in flight until the lookup's context ends. It ignores a
+// context without a deadline, because such a context lives as long as the resolver.
+type lookupCountingTrust struct {
 	resolver.Trust
 	underWay *underWay
 }
 
-func (t countedTrust) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
+func (t lookupCountingTrust) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	if _, ends := ctx.Deadline(); ends {
 		t.underWay.add(1)
 		context.AfterFunc(ctx, func() { t.underWay.add(-1) })

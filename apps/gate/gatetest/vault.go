@@ -86,7 +86,7 @@ func (v *Vault) StartAnotherGate() *gate.Gate {
 	if c.Revocations == "" {
 		c.Revocations = filepath.Join(v.w.T.TempDir(), "journal")
 	}
-	c.Trust = countedTrust{c.Trust, &v.w.underWay}
+	c.Trust = lookupCountingTrust{c.Trust, &v.w.underWay}
 	g, err := gate.New(v.w.T.Context(), c)
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })

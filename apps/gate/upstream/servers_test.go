@@ -87,7 +87,7 @@ func TestClientWorksWithWebDAVServer(t *testing.T) {
 }
 
 // A proxy returns 404 during an outage, so an existing file looks new. The cleanup after the failed PUT must not delete it.
-func TestFailedPutDeletesNothingDuringOutage(t *testing.T) {
+func TestPutKeepsExistingFileIfOutageReturns404(t *testing.T) {
 	v := newClient(t, serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch {
 		case r.Method == "DELETE":

@@ -120,8 +120,8 @@ func (r *Reader) FindMissingData(older *Reader, wasDeleted func(*Strand, File) b
 	return MissingData{}
 }
 
-// Contains reports whether r is undamaged, and has each file, grant and receipt of another copy. It may read all of r.
-func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
+// IsIntactSupersetOf reports whether r is undamaged, and has each file, grant and receipt of another copy. It may read all of r.
+func (r *Reader) IsIntactSupersetOf(ctx context.Context, other *Reader) bool {
 	for _, s := range other.Strands {
 		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
 		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {

@@ -138,7 +138,7 @@ func TestExpiryOfSuccessorGrantMatchesTestVectors(t *testing.T) {
 
 // NextReplacementStep chooses the next step in replacing a grant. Its inputs are the grant's ending receipt, if any, and the
 // successors that already exist.
-func TestGrantReplacementFollowsExpectedSteps(t *testing.T) {
+func TestNextReplacementStepMatchesTestVectors(t *testing.T) {
 	all := readVectors(t)
 	for _, v := range all.Successions {
 		var successors []Successor

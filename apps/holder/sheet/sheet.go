@@ -246,9 +246,9 @@ func (s Sheet) Key(passportKeys []jws.Multikey) (jws.PrivateKey, error) {
 		invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport))
 }
 
-// UncheckedPrivateKey is like Key, but does not require that the passport lists the key. It verifies only the BIP-39
+// DerivePrivateKey is like Key, but does not require that the passport lists the key. It verifies only the BIP-39
 // checksum. The error's kind is Invalid.
-func (s Sheet) UncheckedPrivateKey() (jws.PrivateKey, error) {
+func (s Sheet) DerivePrivateKey() (jws.PrivateKey, error) {
 	key, err := keyOf(s.Words)
 	if err != nil {
 		return key, invalid("a word is wrong, or the words are out of order: compare each with the sheet")

@@ -12,7 +12,7 @@ import (
 	"github.com/dcann/dcann/apps/storage"
 )
 
-func TestUpdatesArePausedIfCommitWithoutFreelistFails(t *testing.T) {
+func TestUpdatesFailFastAfterFailedCommitIfFreelistIsMissing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, err := Open(filepath.Join(t.TempDir(), "rows"))
 		if err != nil {

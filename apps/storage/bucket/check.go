@@ -89,5 +89,5 @@ func (s *Store) explain(ctx context.Context, err error) error {
 			break
 		}
 	}
-	return asStorageError(s.client.ExplainError(err, detailed))
+	return asStorageError(s.client.DiagnoseRejectedRequest(err, detailed))
 }

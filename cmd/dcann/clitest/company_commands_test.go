@@ -139,7 +139,7 @@ func TestAttestorRejectsWeakOrExposedClientKey(t *testing.T) {
 
 // A coalition's questions file has an unknown JSON member. With format version 1, the error reports a typo. With a later version,
 // the error suggests an upgrade.
-func TestQuestionsFileWithUnknownFieldIsRejected(t *testing.T) {
+func TestCoalitionRejectsUnknownFieldInQuestionsFile(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`{"v":1,"edge":[0]}`: `line 1: unknown member "edge"`,

@@ -8,7 +8,7 @@ import (
 )
 
 // The "records" in this test are JSON lines in a vault's files, not registry records. Their shape (type) is "purchase".
-func TestCompanyAppendsAndFetchesRecords(t *testing.T) {
+func TestCompanyCanAppendAndReadPurchases(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		alice, _ := d.addHolder(d.addVault("First Vault"))

@@ -12,7 +12,7 @@ import (
 )
 
 // A busy registry with distant witnesses always takes a few seconds to publish its newest changes.
-func TestResolveWaitsForSlowPublication(t *testing.T) {
+func TestResolveWaitsForLateCheckpointUntilTimeout(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "owner")

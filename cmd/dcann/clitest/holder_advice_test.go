@@ -79,7 +79,7 @@ func TestAddingVaultFailsIfProviderHasNoGate(t *testing.T) {
 }
 
 // If "dcann wallet init" fails after it has created the passport, it must say that the recovery sheet is still missing.
-func TestFailedWalletInitWarnsThatSheetIsMissing(t *testing.T) {
+func TestFailedWalletInitWarnsOfMissingRecoverySheet(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address)

@@ -26,7 +26,7 @@ import (
 
 // The laptop moves a strand from an export, and reissues a grant at the new vault. It does not know that the phone has revoked
 // that grant. Once the old vault is reachable again, the laptop must end the reissued grant.
-func TestWalletEndsSuccessorOfGrantRevokedOnOtherDevice(t *testing.T) {
+func TestWalletEndsReissuedGrantIfOriginalWasRevoked(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
@@ -94,7 +94,7 @@ func TestMoveBackToOldVaultDoesNotReviveRevokedGrants(t *testing.T) {
 
 // The laptop transfers a grant that the phone has revoked. A move back to the old vault must refuse to transfer that grant's
 // successor.
-func TestMovingBackRejectsSuccessorOfRevokedGrant(t *testing.T) {
+func TestMoveBackToOldVaultRejectsGrantRevokedThere(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		move := d.moveFromCopyArgs(d.export(), "--grant", string(d.grant.name))
@@ -226,7 +226,7 @@ func TestHolderCanLeaveDeactivatedProvider(t *testing.T) {
 	})
 }
 
-func TestCompanyCanUseGrantTransferredFromExport(t *testing.T) {
+func TestCompanyKeepsAccessAfterStrandIsMovedFromExport(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		shop := d.orgAdmin

@@ -143,7 +143,7 @@ func TestWalletIgnoresOSMetadataFiles(t *testing.T) {
 	})
 }
 
-func TestUploadCannotDropRecordsWithoutReplaceFlag(t *testing.T) {
+func TestUploadThatDropsStoredEntriesNeedsReplaceFlag(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

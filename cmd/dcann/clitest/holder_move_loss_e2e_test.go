@@ -85,7 +85,7 @@ func TestUndeleteUsesOldVaultIfNewOneRollsBack(t *testing.T) {
 }
 
 // An interrupted move leaves the only copy of 2026.json at the new vault. A later move to that vault must keep the file.
-func TestMoveKeepsFilesCopiedByEarlierMove(t *testing.T) {
+func TestMoveKeepsLastCopyLeftByInterruptedMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		third := d.addVault("Third Vault")
@@ -166,7 +166,7 @@ func TestResumedMoveDoesNotResurrectDeletedFile(t *testing.T) {
 
 // A gate that lacks the feature "digests" responds with 500 both for a damaged file and for a storage outage. If every read
 // fails, the move assumes an outage. If only one read fails, the move reports that file as damaged.
-func TestMoveSkipsUnreadableFileIfGateLacksDigests(t *testing.T) {
+func TestMoveDistinguishesDamagedFileFromOutageWithoutDigests(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.oldVault.hideFeature(vault.FeatureDigests)

@@ -9,7 +9,7 @@ import (
 // In these tests, the helper addHolder creates a holder with "shoes" in purchases/2026.json.
 
 // A file is corrupted at the old vault after a move has copied it. Cancelling the move must bring the good copy back.
-func TestCancelledMoveRepairsDamagedFile(t *testing.T) {
+func TestCancellingMoveRestoresDamagedFileFromNewVault(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		first := d.addVault("First Vault")

@@ -30,7 +30,7 @@ func (p *person) sheetKey(name string) jws.Multikey {
 	if err != nil {
 		return ""
 	}
-	return rogue.Must(rogue.Must(sheet.Parse(text)).UncheckedPrivateKey()).Public().Multikey()
+	return rogue.Must(rogue.Must(sheet.Parse(text)).DerivePrivateKey()).Public().Multikey()
 }
 
 // history returns the verified history of a passport.
@@ -334,7 +334,7 @@ func TestNonInteractiveRecoveryRequiresUndoFlag(t *testing.T) {
 	})
 }
 
-func TestWalletWarnsOfLostGrantWhenUndoingMove(t *testing.T) {
+func TestUndoingMoveWarnsThatGrantAtNewVaultEnds(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.laptop.mustRun(d.moveArgs()...)

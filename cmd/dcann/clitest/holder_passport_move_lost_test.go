@@ -124,7 +124,7 @@ func TestMoveBackToRestoredCountryIsRefused(t *testing.T) {
 
 // The backup was taken after the transfer was signed, but before the old country closed the passport. The restored country
 // therefore closes the passport a second time, with a different salt.
-func TestMovingBackFailsIfPassportWasClosedTwice(t *testing.T) {
+func TestMoveBackIsRefusedAfterRestoreOfMidTransferBackup(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		e.expectExit(3, "step 1 of 4 is done", e.in("xa", "move --yes --key ./phone --to xb --wait 0")...)
@@ -227,7 +227,7 @@ func TestResolverRejectsMoveSignedWithKeyRevivedByRestore(t *testing.T) {
 	})
 }
 
-func TestPassportRepairSkipsTransferThatCannotComplete(t *testing.T) {
+func TestPassportRepairAdvisesGivingUpUnfinishableMove(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb", "xc")
 		e.do("xa", "move --key ./phone --to xb")

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-func TestChangeOfVisibilityRevokesOpenGrant(t *testing.T) {
+func TestMakingStrandPrivateRevokesPublicAccessGrant(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, id := d.addHolder(d.addVault("Vault"))
@@ -73,7 +73,7 @@ func TestStrandWithoutGateCanBeMadePrivate(t *testing.T) {
 	})
 }
 
-func TestMoveAbroadRevealsPrivateAcceptanceOnlyOnRequest(t *testing.T) {
+func TestMoveAbroadNeedsFlagIfPrivateStrandIsAccepted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		e := newEmigrant(t, "xa", "xb")
 		host := e.runLine("org create --rotation ./next --sign-key ./online --name Host --role provider --endpoint https://host.example/")

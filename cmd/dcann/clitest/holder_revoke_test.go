@@ -87,7 +87,7 @@ func TestWalletRequiresReceiptToTreatGrantAsEnded(t *testing.T) {
 
 // A gate that starts before its disk is mounted seems to have no customers, but its grants come back at the next start. While the
 // disk is missing, a revocation must fail. The wallet must complete the revocation later.
-func TestRevocationIsDeferredIfGateStartsWithoutData(t *testing.T) {
+func TestRevocationStaysPendingWhileGateDiskIsUnmounted(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

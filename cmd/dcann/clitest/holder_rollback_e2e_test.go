@@ -91,7 +91,7 @@ func TestExportKeepsFileThatUpstreamLost(t *testing.T) {
 }
 
 // If a file was edited directly at the upstream, the extra archive holds only that file's old version.
-func TestExtraExportArchiveContainsOnlyOverwrittenFiles(t *testing.T) {
+func TestRepeatedExportArchivesOnlyFilesThatItReplaces(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		root := d.useWebDAVUpstream(d.newVault)

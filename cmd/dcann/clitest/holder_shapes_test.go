@@ -8,7 +8,7 @@ import (
 )
 
 // A shape is a type of data in a vault, such as "purchase". The shape "later" stands for one that only a future release knows.
-func TestGrantWithUnknownShapeOrSubscriptionCanBeMoved(t *testing.T) {
+func TestMoveKeepsSubscriptionsAndGrantsForUnknownDataTypes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		next := d.addVault("Next Vault")

@@ -48,7 +48,7 @@ func TestHolderIsShownOtherGrantsToSameCompany(t *testing.T) {
 }
 
 // A sign-in reuses the company's grant, unless the company asks for earlier months than it did before.
-func TestSignInNeedsNewGrantForOlderRecords(t *testing.T) {
+func TestSignInCreatesNewGrantIfEarlierMonthsAreRequested(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		p, _ := d.addHolder(d.addVault("Vault"))

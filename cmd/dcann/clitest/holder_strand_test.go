@@ -15,9 +15,9 @@ import (
 	"github.com/dcann/dcann/registry/wallet"
 )
 
-// TestRegistryCannotSwapStrands uses a dishonest registry whose responses swap the IDs of two strands. When a provider accepts a
-// strand by its ID, the command must not sign an acceptance for the other strand.
-func TestRegistryCannotSwapStrands(t *testing.T) {
+// TestDishonestRegistryCannotMakeProviderAcceptWrongStrand uses a dishonest registry whose responses swap the IDs of two strands.
+// When a provider accepts a strand by its ID, the command must not sign an acceptance for the other strand.
+func TestDishonestRegistryCannotMakeProviderAcceptWrongStrand(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		to, err := url.Parse(address)

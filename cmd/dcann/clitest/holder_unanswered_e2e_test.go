@@ -75,7 +75,7 @@ func TestLaterCommandOverridesDelayedGrantRenewal(t *testing.T) {
 
 // A restore makes the old vault lose two grants, which have since been replaced by successors at another vault. "grant confirm"
 // must not revive a lost grant, and "grant revoke" of a lost grant must end its successor.
-func TestCommandsUseSuccessorIfVaultLostGrant(t *testing.T) {
+func TestReplacedGrantStaysReplacedAfterOldVaultIsRestored(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		old := d.addVault("Old Vault")

@@ -88,7 +88,7 @@ func TestRevocationSucceedsIfGateCannotSignReceipt(t *testing.T) {
 }
 
 // A proxy may strip vault.HeaderGate from some routes only. Here, only the gate's metadata response keeps the header.
-func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
+func TestWalletWorksIfProxyStripsGateHeader(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")
@@ -109,7 +109,7 @@ func TestWalletAcceptsResponsesWithoutGateHeader(t *testing.T) {
 
 // The wallet normally takes a provider's 404 to mean "no gate, so no grants". If there is any sign that the provider once had a
 // gate, the grant list might be incomplete, so the command must fail.
-func TestProviderIsSkippedOnlyIfItNeverHadGate(t *testing.T) {
+func TestGrantListIgnores404OnlyIfProviderNeverHadGate(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := newDeployment(t)
 		v := d.addVault("Vault")

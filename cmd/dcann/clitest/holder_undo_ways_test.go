@@ -261,7 +261,7 @@ func TestUndoingStrandChangeRestoresFilesAndGrants(t *testing.T) {
 	}
 }
 
-func TestUndoableChangeIsReportedOnFirstCheck(t *testing.T) {
+func TestFirstPassportCheckReportsUndoableKeyRotation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address, _ := devNode(t)
 		p := newPerson(t, address, "safe", "phone", "thief")

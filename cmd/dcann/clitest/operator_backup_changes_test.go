@@ -271,7 +271,7 @@ func TestBackupReplacesDeletedChangeFile(t *testing.T) {
 }
 
 // Each gap in the chain of change files triggers an extra full backup, but at most three are taken between two regular backups.
-func TestAtMostThreeExtraFullBackupsAreTaken(t *testing.T) {
+func TestChangeFileGapsTriggerAtMostThreeFullBackups(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		fullBackup := n.backup()

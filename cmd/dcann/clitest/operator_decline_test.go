@@ -112,7 +112,7 @@ func TestOrgCheckExplainsHowToUndoTheft(t *testing.T) {
 	})
 }
 
-func TestQueueWarnsOfMalformedContactLine(t *testing.T) {
+func TestOrgQueueWarnsOfMalformedContactInDomainFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		a := newApplicants(t)
 		a.domainFile.Store(new("email: anna@firm.example"))

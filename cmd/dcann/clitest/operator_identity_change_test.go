@@ -163,7 +163,7 @@ func (p accreditedProvider) atTerminal(answer, line string) commandResult {
 	return p.typeAtTerminal(answer, p.words("%s", strings.ReplaceAll(line, " DID", " "+p.id))...)
 }
 
-func TestSaferCommandIsSuggestedBeforeAccreditationIsLost(t *testing.T) {
+func TestCommandsThatEndAccreditationWarnAndSuggestAlternative(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newAccreditedProvider(t)
 		p.handIn("update", "0", "--name Other")

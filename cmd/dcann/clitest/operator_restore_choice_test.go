@@ -63,7 +63,7 @@ func TestRestoreChoosesNewestUsableBackup(t *testing.T) {
 
 // A backup made with --stale may lack recent writes. Its file name has no Raft index, and the timestamp in the name says nothing
 // about the age of the data. The restore may use such a backup only if it has newer data than all others.
-func TestRestoreRanksStaleBackupByItsContents(t *testing.T) {
+func TestRestoreUsesStaleBackupOnlyIfItsDataIsNewest(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		var paths []string
@@ -137,7 +137,7 @@ func TestBackupReplacesTruncatedFiles(t *testing.T) {
 // A truncated change file makes the restore fail, and the error suggests a time for --until. That time is earlier than the newest
 // backup's timestamp, because a backup is taken some time after its last entry. A restore to the suggested time must still use
 // the newest backup.
-func TestRestoreToSuggestedTimeUsesNewestBackup(t *testing.T) {
+func TestRestoreUsesNewestBackupWhenStoppingBeforeDamagedFile(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		for range 2 { // in round 2, an older backup exists, but its change files have a gap

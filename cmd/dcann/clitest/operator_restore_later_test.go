@@ -14,7 +14,7 @@ import (
 // The job that copies backups off the server stopped early. The server's own backup directory (the setting "backup-dir")
 // therefore has later writes than the copies. A restore from the copies must fail until the operator chooses to include or ignore
 // the later writes. It must not matter how the command line names the copies.
-func TestRestoreFromOutdatedCopiesFails(t *testing.T) {
+func TestRestoreFailsIfServerBackupDirHasLaterWrites(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := newBackedUpNode(t)
 		full := n.backup()

@@ -19,7 +19,7 @@ import (
 
 // The directories of n1 and n9 belong to removed nodes. They still hold two old keys: the checkpoint key and the backup
 // recipient's public key. Neither key may be copied to a new node or into the zone entry.
-func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
+func TestNewNodeAndZoneEntryIgnoreKeysOfRemovedNodes(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1", "next.pem")
 		read := func(name string) string { return string(rogue.Must(os.ReadFile(p.file(name)))) }
@@ -54,7 +54,7 @@ func TestRetiredKeysOfRemovedNodesAreNotCopied(t *testing.T) {
 	})
 }
 
-func TestZoneEntryFollowsSignedPolicies(t *testing.T) {
+func TestZoneEntryTakesAccreditationKeysFromSignedPolicies(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		address := freeAddress(t)
 		p := newPerson(t, "http://"+address)

@@ -24,7 +24,7 @@ func workingCommands() map[string]*cobra.Command {
 	return found
 }
 
-func TestEveryCommandHasEffectAnnotation(t *testing.T) {
+func TestEveryCommandDeclaresItsSideEffect(t *testing.T) {
 	t.Parallel()
 	effects := []string{cli.Reads, cli.Adds, cli.Commits, cli.Loses, cli.Emergency, cli.Serves}
 	for name, c := range workingCommands() {

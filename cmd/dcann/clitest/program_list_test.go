@@ -23,7 +23,7 @@ import (
 )
 
 // A strand is replaced after the registry's last published proof. "strand accept" must accept the new strand, not the old one.
-func TestProviderAcceptsNewStrandAfterReplacement(t *testing.T) {
+func TestAcceptCommandUsesCurrentStrandDespiteStaleProof(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		d := &deployment{t: t}
 		d.address, d.accreditation = devNode(t)

@@ -47,7 +47,7 @@ func TestMoveErrorEndsWithRetryCommand(t *testing.T) {
 }
 
 // Retrying cannot help if the list is an Excel workbook, so the error must not advise a retry.
-func TestRetryIsNotSuggestedForUnreadableList(t *testing.T) {
+func TestExcelInputErrorDoesNotSuggestRetry(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := newPerson(t, listServer(t, foundLine))
 		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))

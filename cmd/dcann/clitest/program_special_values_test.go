@@ -16,7 +16,7 @@ import (
 )
 
 // If a flag's help says that it can be switched off, the flag must accept the value "never".
-func TestFlagCanBeDisabledIfHelpSaysSo(t *testing.T) {
+func TestFlagsThatCanBeDisabledAcceptNever(t *testing.T) {
 	checked := 0
 	var visit func(c *cobra.Command)
 	visit = func(c *cobra.Command) {

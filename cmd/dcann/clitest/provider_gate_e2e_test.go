@@ -220,7 +220,7 @@ func TestGateLeaksNoStorageCredentials(t *testing.T) {
 
 // "gate customer erase" lists orphaned files to decide whether to prompt. If the listing fails, the command must prompt, because
 // the erasure may still find and delete orphans.
-func TestErasureNeedsConfirmationIfOrphansAreUnknown(t *testing.T) {
+func TestCustomerErasePromptsIfListingOrphanedFilesFails(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		f := newWriterFixture(t, t.TempDir())
 		const erase = "gate customer erase --admin $gateAdmin $bob"

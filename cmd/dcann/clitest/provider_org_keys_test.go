@@ -36,7 +36,7 @@ func TestAcceptanceIsValidUntilKeyIsDeclaredStolen(t *testing.T) {
 }
 
 // The advice to accept strands again must also appear when the update is only prepared for offline signing.
-func TestOfflineStolenKeyUpdateAdvisesReacceptingStrands(t *testing.T) {
+func TestDeclaringKeyStolenOfflineAdvisesReacceptingStrands(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		code, _, output := p.run(t.Context(), "org", "update", "--stolen", "sign-1", "--unsigned", p.file("unsigned.json"), p.id)

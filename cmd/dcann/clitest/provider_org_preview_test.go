@@ -12,7 +12,7 @@ import (
 
 // A destructive change must be spelled out in three places: in the output of a direct update, at each step of offline signing,
 // and in the history. Each case starts from the previous case's result. old.pem has the key ID sign-1, and new.pem gets sign-2.
-func TestOrgUpdateWarnsOfDestructiveChangesAtEveryStep(t *testing.T) {
+func TestDestructiveOrgUpdateIsExplainedOnlineAndOffline(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		for _, c := range []struct{ file, flags, want string }{
@@ -64,7 +64,7 @@ func TestKeyReplacedOfflineKeepsItsAcceptances(t *testing.T) {
 	})
 }
 
-func TestUndoingRenameDoesNotWarnAboutAccreditation(t *testing.T) {
+func TestUndoingOrgRenameDoesNotWarnOfLostAccreditation(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		p := registerProvider(t)
 		p.runLine("org update DID --yes --key ./owner.pem --rotation ./owner.pem,./new.pem").expect(program.ExitOK)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestManifestIsTrimmedDespiteIncompleteLine(t *testing.T) {
+func TestFullManifestIsTrimmedEvenAfterPartialWrite(t *testing.T) {
 	m := OpenManifest(t.TempDir())
 	filler := strings.Repeat("\n"+strings.Repeat("x", 200)+" 1", maxManifest/200)
 	if err := os.WriteFile(m.path, []byte("oldest 1"+filler+"\nrecent 2\ntor"), 0o600); err != nil {

@@ -38,17 +38,17 @@ func (r *Registry) SealAndSnapshot() Snapshot {
 	v.subjects = Must(merkle.BuildMap(0, &rows{Snapshot: &v}, nil))
 	v.seal = proof.Seal{Root: proof.Bytes32(v.subjects.Root()), Epoch: r.TimelineNumber, Time: r.tick()}
 	r.leaves = append(r.leaves, Must(merkle.NewSeal(v.subjects.Root(), r.TimelineNumber, int64(r.now))))
-	return v.WithLeaves(r.leaves)
+	return v.WithReplacedLog(r.leaves)
 }
 
-// WithLeaves returns a copy of v whose log consists of the given leaves, with a checkpoint signed by the same key.
-func (v Snapshot) WithLeaves(leaves []merkle.Leaf) Snapshot {
+// WithReplacedLog returns a copy of v whose log consists of the given leaves, with a checkpoint signed by the same key.
+func (v Snapshot) WithReplacedLog(leaves []merkle.Leaf) Snapshot {
 	v.log = merkle.Log{}
 	v.tiles = map[merkle.Tile][]byte{}
 	return v.WithExtendedLog(leaves)
 }
 
-// WithExtendedLog is like WithLeaves, for leaves that extend v's log. It hashes only the new leaves.
+// WithExtendedLog is like WithReplacedLog, for leaves that extend v's log. It hashes only the new leaves.
 func (v Snapshot) WithExtendedLog(leaves []merkle.Leaf) Snapshot {
 	var pieces []merkle.TileSegment
 	v.log, pieces = v.log.Append(leaves[v.log.Size():]...)

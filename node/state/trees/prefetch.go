@@ -28,14 +28,14 @@ type keyedRow struct {
 	row merkle.Row
 }
 
-// The type prefetched holds the rows of some buckets in key order. It implements merkle.Rows, but only for those buckets.
-type prefetched struct {
+// prefetchedRows holds the rows of some buckets in key order. It implements merkle.Rows, but only for those buckets.
+type prefetchedRows struct {
 	rows []keyedRow
 	next int
 }
 
 // prefetch reads each bucket of m that contains the subject of a leaf in bySubject. The leaves must be sorted by subject.
-func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetched, error) {
+func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetchedRows, error) {
 	buckets := make([]keyRange, len(bySubject))
 	for i, leaf := range bySubject {
 		buckets[i].first, buckets[i].last = m.BucketKeyRange(leaf.Subject())
@@ -56,7 +56,7 @@ func prefetch(r pebble.Reader, m merkle.Map, bySubject []merkle.Leaf) (*prefetch
 	if err := readers.Wait(); err != nil {
 		return nil, err
 	}
-	return &prefetched{rows: slices.Concat(found...)}, nil
+	return &prefetchedRows{rows: slices.Concat(found...)}, nil
 }
 
 // readRanges returns copies of all rows in the ranges.
@@ -83,7 +83,7 @@ func readRanges(r pebble.Reader, ranges []keyRange) ([]keyedRow, error) {
 }
 
 // The method row returns the row of a subject, or nil if the subject has none.
-func (p *prefetched) row(subject merkle.Key) merkle.Row {
+func (p *prefetchedRows) row(subject merkle.Key) merkle.Row {
 	i, found := p.search(subject)
 	if !found {
 		return nil
@@ -91,12 +91,12 @@ func (p *prefetched) row(subject merkle.Key) merkle.Row {
 	return p.rows[i].row
 }
 
-func (p *prefetched) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
+func (p *prefetchedRows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 	p.next, _ = p.search(k)
 	return p.Next()
 }
 
-func (p *prefetched) Next() (merkle.Key, merkle.Row, error) {
+func (p *prefetchedRows) Next() (merkle.Key, merkle.Row, error) {
 	if p.next == len(p.rows) {
 		return merkle.Key{}, nil, nil
 	}
@@ -105,6 +105,6 @@ func (p *prefetched) Next() (merkle.Key, merkle.Row, error) {
 	return current.key, current.row, nil
 }
 
-func (p *prefetched) search(k merkle.Key) (index int, found bool) {
+func (p *prefetchedRows) search(k merkle.Key) (index int, found bool) {
 	return slices.BinarySearchFunc(p.rows, k, func(r keyedRow, k merkle.Key) int { return bytes.Compare(r.key[:], k[:]) })
 }

@@ -144,7 +144,7 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 
 // The method changes computes the new opening of each subject in bySubject, and adds the subject's row to b. Both bySubject and
 // the result are sorted by subject.
-func (t Trees) changes(rows *prefetched, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.SubjectChange, error) {
+func (t Trees) changes(rows *prefetchedRows, b *pebble.Batch, bySubject []merkle.Leaf, size int64) ([]merkle.SubjectChange, error) {
 	changes := make([]merkle.SubjectChange, 0, len(bySubject))
 	for len(bySubject) > 0 {
 		subject := bySubject[0].Subject()

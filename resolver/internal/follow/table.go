@@ -78,9 +78,9 @@ func (t *LastChangeTable) Fingerprint(logSize int64) (_ LogFingerprint, covered 
 	return t.leaves[logSize-1-t.from].fingerprint, true
 }
 
-// FirstLeafWorthReading returns the position of the oldest leaf that the table would keep after an overflow. A caller should not
+// OldestLeafToKeep returns the position of the oldest leaf that the table would keep after an overflow. A caller should not
 // fetch earlier leaves, because the next overflow would drop them.
-func (t *LastChangeTable) FirstLeafWorthReading() int64 {
+func (t *LastChangeTable) OldestLeafToKeep() int64 {
 	return max(0, t.SummarizeChanges().To-t.capacity*3/4)
 }
 
@@ -89,7 +89,7 @@ func (t *LastChangeTable) FirstLeafWorthReading() int64 {
 func (t *LastChangeTable) AddRange(r VerifiedRange) {
 	t.insert(r)
 	if t.to-t.from > t.capacity {
-		t.forgetBefore(t.FirstLeafWorthReading())
+		t.forgetBefore(t.OldestLeafToKeep())
 	}
 }
 

@@ -100,7 +100,7 @@ func TestRestoredRegistryMayRepeatOutgoingMove(t *testing.T) {
 
 // The passport had 3 entries in xa before it moved to xb, and xb says that it has returned to xa. But xa says that the passport
 // has moved away.
-func TestOutdatedMovePointerIsDetectedAfterPassportReturns(t *testing.T) {
+func TestStaleMovedStatusIsDetectedAfterPassportReturns(t *testing.T) {
 	type openings = map[registry.Country]merkle.Opening
 	source := MoveHistory{Country: "xb", Head: "transfer", Openings: openings{"xa": {Count: 3}}, ClosedIn: map[registry.Country]uint64{"xa": 0}}
 

@@ -71,10 +71,10 @@ func JudgeAfterRestore(f SubjectFacts) RestoreVerdict {
 	return Ignore
 }
 
-// RequiredMarks returns the marks that a record is checked against after a restore, oldest first. A mark summarises history that
-// was proved earlier. The stored mark may be nil. If the high-water mark is newer than the stored mark, both are returned. That
-// happens if an earlier release wrote the high-water mark, or if a provider was proved without its history.
-func RequiredMarks(stored *repair.Mark, highWater HighWaterMark) []repair.Mark {
+// RequiredRepairMarks returns the marks that a record is checked against after a restore, oldest first. A mark summarises history
+// that was proved earlier. The stored mark may be nil. If the high-water mark is newer than the stored mark, both are returned.
+// That happens if an earlier release wrote the high-water mark, or if a provider was proved without its history.
+func RequiredRepairMarks(stored *repair.Mark, highWater HighWaterMark) []repair.Mark {
 	counted := repair.Mark{Opening: highWater.Opening, TimelineNumber: highWater.TimelineNumber}
 	switch {
 	case stored == nil:
@@ -100,14 +100,14 @@ func OutstandingRepairs(record *proof.Subject, marks []repair.Mark, markAbroad r
 	return all
 }
 
-// IsMarkApplicable reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
+// RepairMarkApplies reports whether a caller's mark must be checked against a proof from the given timeline. A mark from another
 // country applies even if this log was never restored, because a thief may have moved the passport here from a restored country.
-func IsMarkApplicable(mark repair.Mark, proofTimeline uint64) bool {
+func RepairMarkApplies(mark repair.Mark, proofTimeline uint64) bool {
 	return mark.TimelineNumber < proofTimeline || mark.IsForDestinationCountry()
 }
 
-// MustStoreMark reports whether the resolver must store a repair.Mark for a proved record.
-func MustStoreMark(record *proof.Subject) bool {
+// MustStoreRepairMark reports whether the resolver must store a repair.Mark for a proved record.
+func MustStoreRepairMark(record *proof.Subject) bool {
 	// If a record has only its create operation, a restore either keeps the record or loses all of it. The high-water mark
 	// already detects such a loss.
 	onlyCreated := record.Opening.Count < 2 && len(record.Left()) == 0

@@ -73,13 +73,13 @@ func TestRequiredMarksIncludeHighWaterMarkOnlyIfNewer(t *testing.T) {
 		"the same entries in a later log": {&stored, count(3, 2, 0), []repair.Mark{stored}},
 		"the count is ahead":              {&stored, count(4, 1, 0), []repair.Mark{stored, mark(4, 1)}},
 	} {
-		if got := RequiredMarks(test.stored, test.known); !slices.Equal(got, test.want) {
+		if got := RequiredRepairMarks(test.stored, test.known); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}
 	}
 }
 
-func TestRepairMarkAppliesToLaterOrForeignLog(t *testing.T) {
+func TestRepairMarkAppliesToLaterTimelineOrOtherCountry(t *testing.T) {
 	abroad, _ := mark(3, 1).ForDestinationCountry()
 	for name, test := range map[string]struct {
 		mark     repair.Mark
@@ -90,7 +90,7 @@ func TestRepairMarkAppliesToLaterOrForeignLog(t *testing.T) {
 		"a later log":              {mark(3, 1), 2, true},
 		"a first log, from abroad": {abroad, 0, true},
 	} {
-		if got := IsMarkApplicable(test.mark, test.timeline); got != test.want {
+		if got := RepairMarkApplies(test.mark, test.timeline); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

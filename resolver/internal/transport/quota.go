@@ -115,10 +115,10 @@ func (c *CountryState) leastLimited(urls []string, preferred int) int {
 	return best
 }
 
-// AwaitFailover reports whether a fetch may fail over from firstNode to n. If both nodes are rate-limited, the attempt at n
-// counts as a retry. AwaitFailover then waits for n's Retry-After period and for a retry token. Only the deadline of ctx limits
-// that wait.
-func (n *Node) AwaitFailover(ctx context.Context, firstNode *Node) bool {
+// WaitUntilFailoverAllowed reports whether a fetch may fail over from firstNode to n. If both nodes are rate-limited, the attempt
+// at n counts as a retry. WaitUntilFailoverAllowed then waits for n's Retry-After period and for a retry token. Only the deadline
+// of ctx limits that wait.
+func (n *Node) WaitUntilFailoverAllowed(ctx context.Context, firstNode *Node) bool {
 	if !hasRetryBudget(ctx) || !firstNode.IsRateLimited() || !n.IsRateLimited() {
 		return true
 	}

@@ -38,7 +38,7 @@ func (c *CountryState) TryNodes(ctx context.Context, urls []string, firstIndex i
 
 		outcomes[i] = attempt(ctx, i)
 		if outcomes[i] != Succeeded && ctx.Err() == nil {
-			c.PreferNodeAfter(urls, i)
+			c.PreferNextNode(urls, i)
 		}
 		return outcomes[i] != Failed
 	}
@@ -80,8 +80,8 @@ func (c *CountryState) PreferredNodeIndex(nodeURLs []string) int {
 	return c.leastLimited(nodeURLs, preferred)
 }
 
-// PreferNodeAfter makes later calls start at the node after nodeURLs[nodeIndex].
-func (c *CountryState) PreferNodeAfter(nodeURLs []string, nodeIndex int) {
+// PreferNextNode makes later calls start at the node after nodeURLs[nodeIndex].
+func (c *CountryState) PreferNextNode(nodeURLs []string, nodeIndex int) {
 	c.prefer(nodeURLs[(nodeIndex+1)%len(nodeURLs)])
 }
 

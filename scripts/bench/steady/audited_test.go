@@ -93,7 +93,7 @@ func startAuditedCountry(b *testing.B) *auditedCountry {
 	c.node = measure.StartNode(c.Site, nodeDir, nodeMiB)
 
 	people := newPeople(1000)
-	rogue.Must(0, c.node.SubmitAll(people.Size, people.Create))
+	rogue.Must(0, c.node.SubmitAll(people.Size, people.SignedCreateOperation))
 	for i := range people.Size {
 		c.ids = append(c.ids, registry.NewID(people.Country, registry.OpIDOf(people.Passport(i).IDHash())))
 	}
@@ -168,7 +168,7 @@ func (c *auditedCountry) awaitProofAfter(t time.Time) {
 
 func (c *auditedCountry) write(duration time.Duration) error {
 	people := newPeople(writesPerSec * int(duration.Seconds()))
-	return c.node.SubmitAtRate(people.Size, writesPerSec, people.Create)
+	return c.node.SubmitAtRate(people.Size, writesPerSec, people.SignedCreateOperation)
 }
 
 // lookUp sends verified lookups for the duration, and returns their number. It stops at the first failure.

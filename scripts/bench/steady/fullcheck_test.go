@@ -72,7 +72,7 @@ func BenchmarkFullCheck(b *testing.B) {
 func fillWithChangedPassports(node *measure.Node, size int) {
 	people := rogue.Must(population.New("xz", registry.NewID("xz", registry.OpIDOf([32]byte{1})), size))
 	ids := make([]string, size)
-	rogue.Must(0, node.SubmitAll(size, people.Create))
+	rogue.Must(0, node.SubmitAll(size, people.SignedCreateOperation))
 
 	change := func(i int) []byte {
 		passport := people.Passport(i)

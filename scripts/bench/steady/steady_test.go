@@ -119,7 +119,7 @@ func (r *run) createSeries() (total measure.WriteCost, err error) {
 		if err != nil {
 			return measure.WriteCost{}, err
 		}
-		c, err := r.node.MeasureBatchWrites(people.Size, people.Create)
+		c, err := r.node.MeasureBatchWrites(people.Size, people.SignedCreateOperation)
 		if err != nil {
 			return measure.WriteCost{}, err
 		}

@@ -111,7 +111,7 @@ func (r *run) createRound(n *measure.Node) ([]float64, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, err := n.MeasureBatchWrites(people.Size, people.Create)
+	c, err := n.MeasureBatchWrites(people.Size, people.SignedCreateOperation)
 	return []float64{c.PerWrite(c.Elapsed.Microseconds()), c.PerWrite(c.CPUTime.Microseconds()), c.PerWrite(c.TableBytes)}, err
 }
 

@@ -126,7 +126,7 @@ func TestUnknownFaultNameIsRejected(t *testing.T) {
 }
 
 // A run fails if it finds a violation, and also if it did too little to prove anything.
-func TestRunFailsIfItDidTooLittle(t *testing.T) {
+func TestChaosRunFailsWithTooFewOperationsOrFaults(t *testing.T) {
 	// A one-minute run needs 300 acknowledged operations. The check may time out for at most 1% of the passports.
 	tests := []struct {
 		violations, acknowledged, subjects, undecided int

@@ -21,7 +21,7 @@ func changelogWith(steps string) string {
 	return "# Changelog\n\n## 2.0.0\n\n### Upgrade steps\n\n" + steps + "\n\n### Fixed\n\n- Nothing.\n"
 }
 
-func TestUpgradeStepsMustQuoteRemovedItemExactly(t *testing.T) {
+func TestChangelogMustNameRemovedFeatureInBackquotes(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		removal item

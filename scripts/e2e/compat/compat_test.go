@@ -25,9 +25,9 @@ type version struct {
 	program string // path of this version's dcann binary
 }
 
-// TestRemovalsHaveUpgradeSteps fails if the previous release offers something that this tree lacks, unless an upgrade step
-// names it.
-func TestRemovalsHaveUpgradeSteps(t *testing.T) {
+// TestEachRemovedFeatureHasUpgradeStepInChangelog fails if the previous release offers something that this tree lacks, unless an
+// upgrade step names it.
+func TestEachRemovedFeatureHasUpgradeStepInChangelog(t *testing.T) {
 	before := previousVersion(t)
 	after := version{name: "today", tree: e2e.RepoRoot(), program: proc.DcannBinaryPath(t)}
 	changelog := e2e.ReadFile(t, "CHANGELOG.md")

@@ -241,7 +241,7 @@ func TestHarnessStopsToleratingErrorsAfterFaultEnds(t *testing.T) {
 	}
 }
 
-func TestHarnessToleratesFollowerErrorOnlyIfPassportChanged(t *testing.T) {
+func TestHarnessLetsLogFollowingResolverFailOnlyAfterChange(t *testing.T) {
 	t.Parallel()
 	state := situationWith()
 	state.history[1].Seq = 1

@@ -156,7 +156,7 @@ func TestHarnessClassifiesLostAndDamagedFiles(t *testing.T) {
 	}
 }
 
-func TestHarnessLetsMoveKeepOnlyLastVersionOfDeletedFile(t *testing.T) {
+func TestHarnessRejectsOlderVersionOfFileDeletedDuringMove(t *testing.T) {
 	f := &file{[]*write{
 		{content: "old", acked: true},
 		{content: "new", acked: true, inMove: true},

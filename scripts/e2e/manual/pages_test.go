@@ -99,8 +99,8 @@ func TestFederationGuideBacksUpRootZone(t *testing.T) {
 	typePage(t, bash, withFixture(t, "federation", section+"\n```sh\ndiff -r /var/lib/dcann-zone-public D/zone\n```\n"))
 }
 
-// TestTrialHelpPageHasWorkingCommands runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
-func TestTrialHelpPageHasWorkingCommands(t *testing.T) {
+// TestCommandsInDcannHelpTrialWork runs the indented lines of "dcann help trial". They must print the sample file {"shoes":38}.
+func TestCommandsInDcannHelpTrialWork(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "help", "trial")
@@ -108,9 +108,9 @@ func TestTrialHelpPageHasWorkingCommands(t *testing.T) {
 	typePage(t, bash, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
-// TestOperatorsHelpPageHasWorkingCommands runs the indented lines of "dcann help operators", once as written and once for a real
+// TestCommandsInDcannHelpOperatorsWork runs the indented lines of "dcann help operators", once as written and once for a real
 // country. The test passes "--yes" instead of answering prompts.
-func TestOperatorsHelpPageHasWorkingCommands(t *testing.T) {
+func TestCommandsInDcannHelpOperatorsWork(t *testing.T) {
 	t.Parallel()
 	page := e2e.Run(t, "", nil, proc.DcannBinaryPath(t), "help", "operators")
 	commands := strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1), "")

@@ -10,7 +10,7 @@ import (
 )
 
 // While a witness is suspended, a fresh lookup must not return a removed key, and must still succeed for an unchanged passport.
-func TestLibrariesOmitRemovedKeyDuringWitnessOutage(t *testing.T) {
+func TestLookupNeverReturnsRemovedKeyWhileWitnessIsDown(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newProject(t)

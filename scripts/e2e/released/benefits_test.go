@@ -105,7 +105,7 @@ func TestUpgradeKeepsAttestorAccountsAndLinks(t *testing.T) {
 
 // A company's offer and the holder's wish survive the upgrade. An offer that was accepted before the upgrade still works
 // afterwards.
-func TestUpgradeKeepsOffersAndWishes(t *testing.T) {
+func TestUpgradeKeepsCompanyOffersAndHolderWishes(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.StartGate()

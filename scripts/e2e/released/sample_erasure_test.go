@@ -18,7 +18,7 @@ import (
 
 // An old release may have erased data without yet scrubbing it from the files. The current release must scrub such data after the
 // upgrade. The last release with the hourly erasure scrub is a74ec59.
-func TestStoredSampleIsScrubbedAfterUpgrade(t *testing.T) {
+func TestDataErasedByOldReleaseIsScrubbedAfterUpgrade(t *testing.T) {
 	releases := append(since("e5887fb"), released.All()[releaseIndex("a74ec59")])
 	sample(t, "erasure", releases, storeErasure, openErasure)
 }

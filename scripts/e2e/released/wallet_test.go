@@ -79,7 +79,7 @@ func TestWalletResendsUnconfirmedWriteAfterUpgrade(t *testing.T) {
 
 // The current program replaces the recovery sheet twice: once with the old sheet, and once with --lost-sheet. The previous
 // release must still work with that wallet directory, and accept the newest sheet.
-func TestDowngradedWalletAcceptsReplacedRecoverySheet(t *testing.T) {
+func TestDowngradedWalletAcceptsNewestRecoverySheet(t *testing.T) {
 	testkit.SkipIfShort(t)
 	s := previousSite(t)
 	s.StartSingleNode()

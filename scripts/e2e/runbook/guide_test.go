@@ -21,7 +21,7 @@ type guide struct {
 // section returns the commands of the manual's section with the given title.
 func (d *workspace) section(title string) *guide {
 	d.t.Helper()
-	lines := e2e.ProcedureCommands(d.t)[title]
+	lines := e2e.DocumentedCommandsBySection(d.t)[title]
 	if len(lines) == 0 {
 		d.t.Fatalf("no page has a section %q with commands", title)
 	}
@@ -148,7 +148,7 @@ var procedures = map[string]func(*testing.T){
 // bootstrap procedure, each test uses a cluster that began as a single node, grew, and then had its first node removed.
 func TestRunbookProceduresWorkAsWritten(t *testing.T) {
 	t.Parallel()
-	for title := range e2e.ProcedureCommands(t) {
+	for title := range e2e.DocumentedCommandsBySection(t) {
 		if _, ok := procedures[title]; !ok {
 			t.Errorf("no test runs the section %q", title)
 		}

@@ -188,7 +188,7 @@ func (c *auditedCountry) replaceCheckpointKey(flag string) {
 }
 
 // This test follows "The board's decision" in docs/guides/restoring.md.
-func TestAuditorQuorumIsLoweredAfterLossOfTwoServers(t *testing.T) {
+func TestBoardCanLowerQuorumAfterTwoAuditorsAreLost(t *testing.T) {
 	testkit.SkipIfShort(t)
 	t.Parallel()
 	s := newSite(t)

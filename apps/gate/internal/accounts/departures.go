@@ -24,9 +24,9 @@ const maxAbsences = 24
 // and end. The end is 0 while the customer is away.
 func (c CustomerRow) HasLeftVault() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// SetCustomerAway records that a customer left (if away is true) or came back at the given time. It does nothing if that state is
-// already recorded.
-func SetCustomerAway(t *rows.Txn, holder registry.ID, away bool, changedAt time.Time) {
+// RecordDepartureOrReturn records that a customer left (if away is true) or came back at the given time. It does nothing if that
+// state is already recorded.
+func RecordDepartureOrReturn(t *rows.Txn, holder registry.ID, away bool, changedAt time.Time) {
 	c := ReadCustomer(t, holder)
 	switch last := len(c.Away) - 1; {
 	case c.HasLeftVault() == away:
@@ -39,10 +39,10 @@ func SetCustomerAway(t *rows.Txn, holder registry.ID, away bool, changedAt time.
 	t.Put(rows.PrefixCustomer+string(holder), c)
 }
 
-// MarkAwayIfNoFolders records that a customer has left, if their last folder is gone.
-func MarkAwayIfNoFolders(t *rows.Txn, holder registry.ID, leftAt time.Time) {
+// RecordDepartureIfNoFolders records that a customer has left, if their last folder is gone.
+func RecordDepartureIfNoFolders(t *rows.Txn, holder registry.ID, leftAt time.Time) {
 	if t.Account(holder).Live.Places == 0 {
-		SetCustomerAway(t, holder, true, leftAt)
+		RecordDepartureOrReturn(t, holder, true, leftAt)
 	}
 }
 
@@ -180,7 +180,7 @@ func updateAbsence(ctx context.Context, s rows.Store, holder *lookups.ResolvedRe
 
 	return s.Update(ctx, holder.ID, func(t *rows.Txn) error {
 		if away, changed := evaluate(t); changed {
-			SetCustomerAway(t, holder.ID, away, at)
+			RecordDepartureOrReturn(t, holder.ID, away, at)
 		}
 		return nil
 	})

@@ -129,8 +129,9 @@ func (is *Invitations) ReuseInvitationFromEarlierRun(t *rows.Txn, r InvitationRe
 	return earlier, true, nil
 }
 
-// ExistsForAccountLabel reports whether a bulk run has issued an open or redeemed invitation to this account. It writes nothing.
-func (is *Invitations) ExistsForAccountLabel(t *rows.Txn, label string) bool {
+// IsAccountAlreadyInvited reports whether a bulk run has issued an open or redeemed invitation to this account. It writes
+// nothing.
+func (is *Invitations) IsAccountAlreadyInvited(t *rows.Txn, label string) bool {
 	_, _, found := is.latestOf(t, label)
 	return found
 }

@@ -92,7 +92,7 @@ func (r *restore) recordReplay(t *rows.Txn, journals []journalInput) {
 	}
 	t.Put(rows.KeyRollbacks, past)
 
-	var row ownership.CopiedStoreRow
+	var row ownership.StoreCopyMarker
 	wasCopy := t.Get(rows.KeyCopy, new(rows.RawValue))
 	if r.migrating && !wasCopy && len(journals) == 1 {
 		row.Heir = journals[0].id

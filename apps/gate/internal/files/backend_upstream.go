@@ -98,22 +98,22 @@ func (p UpstreamBackend) forward(w http.ResponseWriter, r *http.Request, at rows
 		return err
 	}
 
-	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
+	checked := &notFoundCheckingWriter{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
 	if err := p.Vault.ProxyRead(checked, r, at.RelativeURLPath()); err != nil {
 		return wrapUpstreamError(err)
 	}
 	return checked.err
 }
 
-// checkedAbsence is a ResponseWriter that forwards a 404 or 410 only after UpstreamFolders.verify has confirmed that the upstream
-// still has its disk. The proxy sends no body with these statuses.
-type checkedAbsence struct {
+// notFoundCheckingWriter is a ResponseWriter that forwards a 404 or 410 only after UpstreamFolders.verify has confirmed that the
+// upstream still has its disk. The proxy sends no body with these statuses.
+type notFoundCheckingWriter struct {
 	http.ResponseWriter
 	verify func() error
 	err    error
 }
 
-func (c *checkedAbsence) WriteHeader(status int) {
+func (c *notFoundCheckingWriter) WriteHeader(status int) {
 	if status == http.StatusNotFound || status == http.StatusGone {
 		c.err = c.verify()
 	}
@@ -234,7 +234,7 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 
 	var replaced upstream.File
 	content := upstream.Upload{
-		Body:            deadlineLifter{body},
+		Body:            deadlineClearingReader{body},
 		Size:            body.DeclaredSize,
 		Type:            body.MediaType,
 		Check:           check,
@@ -248,11 +248,11 @@ func (p UpstreamBackend) put(ctx context.Context, at rows.FileLocation, body *up
 	return f, created, wrapUpstreamError(err)
 }
 
-// deadlineLifter wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are first
-// buffered on disk, and forwarding the buffered upload to the upstream can take longer than the deadline allows.
-type deadlineLifter struct{ *uploads.Upload }
+// deadlineClearingReader wraps an upload, and clears the response's write deadline once the body has been read. Some uploads are
+// first buffered on disk, and forwarding the buffered upload to the upstream can take longer than the deadline allows.
+type deadlineClearingReader struct{ *uploads.Upload }
 
-func (a deadlineLifter) Read(b []byte) (int, error) {
+func (a deadlineClearingReader) Read(b []byte) (int, error) {
 	n, err := a.Upload.Read(b)
 	if err == io.EOF {
 		a.ClearWriteDeadline()

@@ -143,7 +143,7 @@ func (fs *Service) RemoveFilePermanently(ctx context.Context, filePath string) e
 			"a slash and a file name", filePath)
 	}
 
-	if at, err = ResolveUnicodeName(ctx, fs.Backend, at); err != nil {
+	if at, err = FindStoredUnicodeSpelling(ctx, fs.Backend, at); err != nil {
 		return err
 	}
 	return fs.Backend.remove(ctx, at)

@@ -97,9 +97,9 @@ func listShapes(ctx context.Context, backend Backend, at rows.FileLocation, p gr
 	return l, nil
 }
 
-// GenerateRecordFileName returns a new file name for appended records, built from the shape (record type) and month in the
+// GenerateAppendedFileName returns a new file name for appended records, built from the shape (record type) and month in the
 // request's query. It returns "" if neither the query nor the grant has a shape.
-func GenerateRecordFileName(query url.Values, permission grant.Permission) (string, error) {
+func GenerateAppendedFileName(query url.Values, permission grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + rows.RandomName() + ".ndjson"

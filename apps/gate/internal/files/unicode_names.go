@@ -17,12 +17,12 @@ import (
 // keyboards produce NFC (one code point), and macOS file names are NFD ("e" and an accent). Files are stored under the name
 // that the client sent, so a lookup tries both forms.
 
-// ResolveUnicodeName returns the target with its name spelled as it is stored. An exact match wins, so a folder that contains
-// both forms can serve both.
+// FindStoredUnicodeSpelling returns the target with its name spelled as it is stored. An exact match wins, so a folder that
+// contains both forms can serve both.
 //
 // If there is no such file, the result is the name under which to create it. In that name, the segments for existing folders keep
 // their stored form. The other segments stay as the client sent them, but a segment that mixes both forms is converted to NFC.
-func ResolveUnicodeName(ctx context.Context, backend Backend, target rows.FileLocation) (rows.FileLocation, error) {
+func FindStoredUnicodeSpelling(ctx context.Context, backend Backend, target rows.FileLocation) (rows.FileLocation, error) {
 	// The name has only one Unicode form, as every ASCII name does.
 	if norm.NFD.IsNormalString(target.Name) && norm.NFC.IsNormalString(target.Name) {
 		return target, nil
@@ -109,17 +109,17 @@ func (p UpstreamBackend) has(ctx context.Context, at rows.FileLocation) (bool, e
 	if err != nil {
 		return false, err
 	}
-	w := &statusOnly{header: http.Header{}}
+	w := &statusRecorder{header: http.Header{}}
 	err = p.forward(w, r, at)
 	return w.status/100 == 2, err
 }
 
-// statusOnly is an http.ResponseWriter that keeps only the status.
-type statusOnly struct {
+// statusRecorder is an http.ResponseWriter that keeps only the status.
+type statusRecorder struct {
 	header http.Header
 	status int
 }
 
-func (s *statusOnly) Header() http.Header         { return s.header }
-func (s *statusOnly) WriteHeader(status int)      { s.status = status }
-func (s *statusOnly) Write(b []byte) (int, error) { return len(b), nil }
+func (s *statusRecorder) Header() http.Header         { return s.header }
+func (s *statusRecorder) WriteHeader(status int)      { s.status = status }
+func (s *statusRecorder) Write(b []byte) (int, error) { return len(b), nil }

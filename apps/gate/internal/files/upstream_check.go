@@ -130,9 +130,9 @@ func (u UpstreamFolders) RecordWhetherFolderExists(ctx context.Context, target r
 	})
 }
 
-// SeedDataLossCheck calls RecordWhetherFolderExists for the first few customers' folders. This initialises a store from an
-// earlier release, which recorded no upstream folders.
-func (u UpstreamFolders) SeedDataLossCheck(ctx context.Context) {
+// RecordSampleOfExistingFolders calls RecordWhetherFolderExists for the first few customers' folders. This initialises a store
+// from an earlier release, which recorded no upstream folders.
+func (u UpstreamFolders) RecordSampleOfExistingFolders(ctx context.Context) {
 	first, _ := rows.ReadPage[rows.Folder](ctx, u.Store, rows.PrefixStrandFolder, "", maxFolders) // a failure is ignored, as in RecordWhetherFolderExists
 	for _, e := range first {
 		const expected = true

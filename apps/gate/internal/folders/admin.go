@@ -121,7 +121,7 @@ func (ps *Service) RequireActivePassportOrFolderOwner(ctx context.Context, passp
 	switch err := lookups.RequireProvedRecord(holder.Party); {
 	case err != nil:
 		return grant.Errorf(grant.ReasonOf(err), "no folder was assigned, because the passport cannot be verified: %v",
-			ps.Lookups.AddFailureCause(passport, err))
+			ps.Lookups.AddRegistryErrorDetails(passport, err))
 	case holder.Closed:
 		return grant.Errorf(vault.NotFound, "no folder was assigned, because the passport %s is closed", passport)
 	case holder.IsAbsentOrClosed():

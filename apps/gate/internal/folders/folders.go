@@ -118,7 +118,7 @@ func (ps *Service) add(t *rows.Txn, a rows.Account, p rows.Folder) error {
 		c.Since = now.UnixMicro()
 		t.Put(rows.PrefixCustomer+string(p.Holder), c)
 	}
-	accounts.SetCustomerAway(t, p.Holder, false, now)
+	accounts.RecordDepartureOrReturn(t, p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
@@ -336,7 +336,7 @@ func (ps *Service) RemoveIfNeverUsed(ctx context.Context, folderPath string) err
 
 		if !trash.HasTrashedFiles(t, current) {
 			ps.Trash.PurgeFolderBatch(t, current)
-			accounts.MarkAwayIfNoFolders(t, p.Holder, ps.Now())
+			accounts.RecordDepartureIfNoFolders(t, p.Holder, ps.Now())
 		}
 		return nil
 	})
@@ -375,6 +375,6 @@ func (ps *Service) ListFoldersAndGrants(ctx context.Context, holder *lookups.Res
 	if err := ps.Guard.ReadWithRollbackCheck(ctx, func() error { return ps.Store.View(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
-	ps.Grants.ReissueFinalReceipts(ctx, all.Grants)
+	ps.Grants.ReissueReceiptsOfEndedGrants(ctx, all.Grants)
 	return all, nil
 }

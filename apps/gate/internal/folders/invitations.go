@@ -94,7 +94,7 @@ func (ps *Service) checkFolders(ctx context.Context, b InvitationBatch, requests
 	if b.Run != "" {
 		err := ps.Store.View(ctx, func(t *rows.Txn) error {
 			for i, r := range requests {
-				requests[i].wasInvited = len(r.Folders) > 0 && ps.Invitations.ExistsForAccountLabel(t, r.Profile.Label)
+				requests[i].wasInvited = len(r.Folders) > 0 && ps.Invitations.IsAccountAlreadyInvited(t, r.Profile.Label)
 			}
 			return nil
 		})

@@ -31,17 +31,17 @@ type Feed struct {
 	Log    *slog.Logger
 }
 
-// ProcessPendingChanges is the background task that adds the file changes in one rows.PrefixUncounted row to their grant's total.
-// After a failure the row is kept, and ProcessAllPendingChanges retries it.
-func (nf *Feed) ProcessPendingChanges(ctx context.Context, rowKey string, _ <-chan struct{}) {
+// CountPendingFileChanges is the background task that adds the file changes in one rows.PrefixUncounted row to their grant's
+// total. After a failure the row is kept, and CountAllPendingFileChanges retries it.
+func (nf *Feed) CountPendingFileChanges(ctx context.Context, rowKey string, _ <-chan struct{}) {
 	if err := nf.count(ctx, rowKey); err != nil && ctx.Err() == nil {
 		nf.Log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
 	timeutil.Sleep(ctx, noticeGap) // the pause coalesces the many writes of an import
 }
 
-// ProcessAllPendingChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.
-func (nf *Feed) ProcessAllPendingChanges(ctx context.Context) error {
+// CountAllPendingFileChanges counts the pending changes that a crash, an outage or a repair of the store has left behind.
+func (nf *Feed) CountAllPendingFileChanges(ctx context.Context) error {
 	return rows.ForEachRow(ctx, nf.Store, rows.PrefixUncounted, func(key string, _ rows.RawValue) error { return nf.count(ctx, key) })
 }
 
@@ -83,12 +83,12 @@ func (nf *Feed) count(ctx context.Context, key string) error {
 func (nf *Feed) addChanges(t *rows.Txn, name grant.Name, company registry.ID, n int64) {
 	t.Lock(string(company))
 	list := rows.PrefixGrantFeed + string(company)
-	var row rows.GrantChangeCount
+	var row rows.FileChangeCount
 	if t.Get(rows.PrefixChangeCount+string(name), &row) {
 		t.Delete(list + "/" + row.Cursor)
 	}
 
-	row = rows.GrantChangeCount{Count: row.Count + n, Cursor: t.AllocateListKey(list, nf.Now())}
+	row = rows.FileChangeCount{Count: row.Count + n, Cursor: t.NextListCursor(list, nf.Now())}
 	t.Put(rows.PrefixChangeCount+string(name), row)
 	t.Put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
 	t.QueueNotification(company)

@@ -124,7 +124,7 @@ func (rl *Receipts) next(name grant.Name, row *rows.Grant, c grant.ReceiptConten
 // listReceipt appends a receipt to a party's list. The caller holds that party's lock.
 func listReceipt(t *rows.Txn, id registry.ID, receipt string, now time.Time) {
 	list := rows.PrefixReceipt + string(id)
-	t.Put(list+"/"+t.AllocateListKey(list, now), receipt)
+	t.Put(list+"/"+t.NextListCursor(list, now), receipt)
 }
 
 // ReceiptQuery selects a page of a party's receipts.

@@ -143,9 +143,9 @@ func (gs *Service) proveHolder(ctx context.Context, holder registry.ID) (*regist
 	case err != nil && lookup.Err() != nil:
 		return nil, ErrRegistryTimeout
 	case p.IsRegistryUnreachable() && p.Unproved != lookups.ErrLogNotInTrustFile:
-		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Lookups.AddFailureCause(holder, err))
+		return nil, fmt.Errorf("%w: %v", ErrUndecided, gs.Lookups.AddRegistryErrorDetails(holder, err))
 	case err != nil:
-		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Lookups.AddFailureCause(holder, err))
+		return nil, fmt.Errorf("%w: %v", errUnusableResponse, gs.Lookups.AddRegistryErrorDetails(holder, err))
 	case (p.Record != nil || p.Closed) && p.IsOlderThanStoredVersion(a):
 		return nil, fmt.Errorf("%w, and its registry shows an older version than this gate has seen", errUnusableResponse)
 	}

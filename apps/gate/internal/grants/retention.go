@@ -164,7 +164,7 @@ func (rt *OldGrantPruner) dropReceipts(ctx context.Context, id registry.ID, old 
 // method keeps the row and schedules another visit.
 func (g oldGrant) drop(t *rows.Txn, name string, now time.Time) {
 	// Delete the grant's count of file changes from the company's grant feed.
-	if c := (rows.GrantChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {
+	if c := (rows.FileChangeCount{}); t.Get(rows.PrefixChangeCount+name, &c) {
 		t.Delete(rows.PrefixGrantFeed + string(g.company) + "/" + c.Cursor)
 		t.Delete(rows.PrefixChangeCount + name)
 	}

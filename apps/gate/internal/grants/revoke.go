@@ -223,9 +223,9 @@ func (gs *Service) needsResigning(ctx context.Context, receipt string) bool {
 	return recordErr == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
-// ReissueFinalReceipts goes through a holder's list of grants, and re-signs each final receipt whose signing key is no longer
-// valid. It stops at the first failure, and the holder's next listing tries again.
-func (gs *Service) ReissueFinalReceipts(ctx context.Context, heldGrants []vault.Held) {
+// ReissueReceiptsOfEndedGrants goes through a holder's list of grants, and re-signs each final receipt whose signing key is no
+// longer valid. It stops at the first failure, and the holder's next listing tries again.
+func (gs *Service) ReissueReceiptsOfEndedGrants(ctx context.Context, heldGrants []vault.Held) {
 	for i, held := range heldGrants {
 		if held.Receipt == "" {
 			continue

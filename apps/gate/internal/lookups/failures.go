@@ -35,9 +35,9 @@ func (ps *Resolver) lastFailure(country registry.Country) *resolver.Error {
 	return failure
 }
 
-// AddFailureCause adds the underlying registry failure to lookupErr, whose message is worded for clients. The added cause tells
-// the operator why the record with the given ID could not be verified.
-func (ps *Resolver) AddFailureCause(recordID registry.ID, lookupErr error) error {
+// AddRegistryErrorDetails adds the underlying registry failure to lookupErr, whose message is worded for clients. The added cause
+// tells the operator why the record with the given ID could not be verified.
+func (ps *Resolver) AddRegistryErrorDetails(recordID registry.ID, lookupErr error) error {
 	failure := ps.lastFailure(recordID.Country())
 	lacksProof := errors.Is(lookupErr, grant.CountryUnreachable) || errors.Is(lookupErr, grant.Unverifiable)
 	if failure == nil || !lacksProof {

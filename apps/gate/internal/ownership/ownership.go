@@ -44,8 +44,8 @@ func IsDeletionBlocked(err error) bool {
 	return errors.Is(err, errNeedsPromotion) || errors.Is(err, ErrBucketInUse)
 }
 
-// CopiedStoreRow flags a store as a copy, for example after a restore. Promotion deletes the row.
-type CopiedStoreRow struct {
+// StoreCopyMarker flags a store as a copy, for example after a restore. Promotion deletes the row.
+type StoreCopyMarker struct {
 	// Heir is the ID of the revocation journal that was used when the store was migrated. The store is promoted when a gate
 	// starts with that journal.
 	Heir string `cbor:",omitempty"`
@@ -112,7 +112,7 @@ func (o *DeletionGuard) checkMayDeleteLocally(ctx context.Context) error {
 // requireOriginal returns an error if the store is a copy, may be one, or cannot be read.
 func (o *DeletionGuard) requireOriginal(ctx context.Context) error {
 	return o.Store.View(ctx, func(t *rows.Txn) error {
-		var row CopiedStoreRow
+		var row StoreCopyMarker
 		isCopy := t.Get(rows.KeyCopy, &row)
 		switch {
 		case isCopy && row.Behind:
@@ -149,14 +149,14 @@ func (o *DeletionGuard) awaitListing(ctx context.Context) {
 }
 
 func branchOf(t *rows.Txn, storeID, journal string) string {
-	var row CopiedStoreRow
+	var row StoreCopyMarker
 	switch {
 	case !rollback.IsStoreOwner(t, storeID, journal):
 		return journal
 	case t.Get(rows.KeyCopy, &row):
 		return row.Branch
 	}
-	return rollback.DatabaseCopyName(t, storeID)
+	return rollback.PromotedDatabaseCopyName(t, storeID)
 }
 
 // PromoteCopyToOriginal makes a copy the original.
@@ -202,16 +202,16 @@ func DetectAndFlagCopiedStore(t *rows.Txn, storeID, journalID string, heartbeat 
 		return
 	}
 
-	var row CopiedStoreRow
+	var row StoreCopyMarker
 	t.Get(rows.KeyCopy, &row)
 	if !row.Behind && rollback.StoredCommitStamp(t, heartbeat.journal) < heartbeat.stamp {
-		t.Put(rows.KeyCopy, CopiedStoreRow{Behind: true, Branch: rows.RandomName()})
+		t.Put(rows.KeyCopy, StoreCopyMarker{Behind: true, Branch: rows.RandomName()})
 	}
 }
 
-// PromoteIfMigrated clears the flag that marks a store as a copy, if a migration with the given journal created the store.
-func PromoteIfMigrated(t *rows.Txn, storeID, journalID string) {
-	var row CopiedStoreRow
+// PromoteStoreIfMigrated clears the flag that marks a store as a copy, if a migration with the given journal created the store.
+func PromoteStoreIfMigrated(t *rows.Txn, storeID, journalID string) {
+	var row StoreCopyMarker
 	if t.Get(rows.KeyCopy, &row) && row.Heir == journalID {
 		promoteStore(t, storeID, journalID)
 	}

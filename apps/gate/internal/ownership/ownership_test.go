@@ -70,7 +70,7 @@ func startGate(t *testing.T, content map[string]any, bucket *heartbeatBucket) *D
 	mark, err := ReadHeartbeat(t.Context(), bucket, "")
 	check(t, err)
 	check(t, store.Update(t.Context(), rows.KeyGate, func(txn *rows.Txn) error {
-		PromoteIfMigrated(txn, guard.StoreID(), guard.JournalID())
+		PromoteStoreIfMigrated(txn, guard.StoreID(), guard.JournalID())
 		DetectAndFlagCopiedStore(txn, guard.StoreID(), guard.JournalID(), mark)
 		return nil
 	}))
@@ -86,9 +86,9 @@ func TestOnlyOriginalGateMayDeleteFiles(t *testing.T) {
 		want      error
 	}{
 		"a new gate":                 {},
-		"restored":                   {rows: map[string]any{rows.KeyCopy: CopiedStoreRow{}}, want: errUnpromoted},
-		"migrated with this journal": {rows: map[string]any{rows.KeyCopy: CopiedStoreRow{Heir: "none"}}},
-		"migrated with another":      {rows: map[string]any{rows.KeyCopy: CopiedStoreRow{Heir: "other"}}, want: errUnpromoted},
+		"restored":                   {rows: map[string]any{rows.KeyCopy: StoreCopyMarker{}}, want: errUnpromoted},
+		"migrated with this journal": {rows: map[string]any{rows.KeyCopy: StoreCopyMarker{Heir: "none"}}},
+		"migrated with another":      {rows: map[string]any{rows.KeyCopy: StoreCopyMarker{Heir: "other"}}, want: errUnpromoted},
 		"another gate's database":    {rows: map[string]any{rows.PrefixHeartbeat + "other": 1}, want: errNotOwner},
 		"as far as the mark":         {rows: stamped, mark: "own x false writer 5"},
 		"behind the mark":            {rows: stamped, mark: "own x false writer 6", want: errBehindHeartbeat},
@@ -122,7 +122,7 @@ func TestPromoteFailsWhileOriginalGateRuns(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			bucket := &heartbeatBucket{heartbeat: "other x false"}
-			claim := startGate(t, map[string]any{rows.KeyCopy: CopiedStoreRow{}}, bucket)
+			claim := startGate(t, map[string]any{rows.KeyCopy: StoreCopyMarker{}}, bucket)
 			if test.running {
 				claim.Blobs = renewedBucket{bucket}
 			}

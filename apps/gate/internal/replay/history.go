@@ -27,8 +27,8 @@ import (
 // holder went on to write v2 and then deleted v2. The replay moves v1 to the trash instead of v2, and marks v1 with
 // rows.TrashItem.Instead. If a later entry undeletes v2, then v1 comes back.
 type fileHistory struct {
-	versions []*pastVersion        // the live version, if there is one, comes first
-	lost     rows.LostFileVersions // the counters of the newest delete and undelete among the lost versions
+	versions []*pastVersion           // the live version, if there is one, comes first
+	lost     rows.LostVersionCounters // the counters of the newest delete and undelete among the lost versions
 }
 
 type pastVersion struct {
@@ -55,7 +55,7 @@ func readHistory(t *rows.Txn, at rows.FileLocation, keys []string) *fileHistory 
 
 	for _, v := range h.versions {
 		if l := v.row.File.Lost; l != nil {
-			h.lost = rows.LostFileVersions{Delete: max(h.lost.Delete, l.Delete), Undelete: max(h.lost.Undelete, l.Undelete)}
+			h.lost = rows.LostVersionCounters{Delete: max(h.lost.Delete, l.Delete), Undelete: max(h.lost.Undelete, l.Undelete)}
 		}
 	}
 	return h

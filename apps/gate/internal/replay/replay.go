@@ -263,7 +263,7 @@ func (r *Replayer) purgeFolderBatch(ctx context.Context, p rows.Folder, purge jo
 		done = r.trash.PurgeFolderBatch(t, current)
 		if done {
 			t.Delete(rows.PrefixTrash + string(p.Holder) + "/" + current.Deleted)
-			accounts.MarkAwayIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
+			accounts.RecordDepartureIfNoFolders(t, p.Holder, time.UnixMicro(purge.Counter))
 		}
 		return nil
 	})

@@ -93,9 +93,9 @@ func (f LastRunMarker) encode(journalID string) []byte {
 	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, journal.LineChecksum(sum+written))
 }
 
-// ReadMarkerFileOfJournal reads the journal's marker file. If that file is missing but the journal has entries, LastWrite is set
+// ReadOrInferMarker reads the journal's marker file. If that file is missing but the journal has entries, LastWrite is set
 // to UnknownLastWriteTime. The entries prove that the gate has had customers.
-func ReadMarkerFileOfJournal(j *journal.File) (LastRunMarker, error) {
+func ReadOrInferMarker(j *journal.File) (LastRunMarker, error) {
 	marker, err := ReadMarkerFile(j.Path(), j.ID())
 	stopAtFirst := func(journal.Entry) error { return rows.ErrStopIteration }
 	if marker.store == "" && journal.ReadEntries(j.LinesAfter(0), stopAtFirst) == rows.ErrStopIteration {

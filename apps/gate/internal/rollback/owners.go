@@ -18,7 +18,7 @@ type ownersRow struct {
 	// Store is rows.StoreInfo.StoreID. A restore changes that ID, and so invalidates this row.
 	Store    string
 	Journals []string
-	Branch   string `cbor:",omitempty"` // see DatabaseCopyName
+	Branch   string `cbor:",omitempty"` // see PromotedDatabaseCopyName
 }
 
 // readOwners returns the store's owners, and whether that list is stored. If no list is stored yet, as after an upgrade, the
@@ -45,9 +45,9 @@ func IsStoreOwner(t *rows.Txn, storeID, journalID string) bool {
 	return len(owners) == 0 || slices.Contains(owners, journalID)
 }
 
-// DatabaseCopyName returns the name that a copy of a database gets when the operator promotes it to replace the original. For the
-// original database, it returns "".
-func DatabaseCopyName(t *rows.Txn, storeID string) string {
+// PromotedDatabaseCopyName returns the name that a copy of a database gets when the operator promotes it to replace the original.
+// For the original database, it returns "".
+func PromotedDatabaseCopyName(t *rows.Txn, storeID string) string {
 	var row ownersRow
 	if t.Get(rows.KeyOwners, &row) && row.Store == storeID {
 		return row.Branch
@@ -73,7 +73,7 @@ func mustAddOwners(t *rows.Txn, storeID, journal string) bool {
 // gate with a heartbeat counts as an owner. Writing the heartbeat first could then wrongly make this gate an owner.
 func updateOwners(t *rows.Txn, storeID, journal string) {
 	if mustAddOwners(t, storeID, journal) {
-		PutStoreOwners(t, storeID, journal, DatabaseCopyName(t, storeID))
+		PutStoreOwners(t, storeID, journal, PromotedDatabaseCopyName(t, storeID))
 	} else if owners, stored := readOwners(t, storeID); !stored {
 		t.Put(rows.KeyOwners, ownersRow{Store: storeID, Journals: owners})
 	}

@@ -45,7 +45,7 @@ func HasChecksum(rowValue []byte) bool {
 
 // Decode implements storage.Codec. A damaged row is an error, unless v has a FailClosed method. FailClosed replaces v with a
 // value that allows nothing, such as a revoked grant, and the transaction continues.
-func (d *rowCache) Decode(key string, value []byte, v any) error {
+func (d *cachingCodec) Decode(key string, value []byte, v any) error {
 	err := DecodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {
 		d.logDamaged(key, err)
@@ -57,7 +57,7 @@ func (d *rowCache) Decode(key string, value []byte, v any) error {
 }
 
 // Encode implements storage.Codec. It appends a checksum if v is checksummed.
-func (*rowCache) Encode(key string, v any) ([]byte, error) {
+func (*cachingCodec) Encode(key string, v any) ([]byte, error) {
 	value, err := cbor.Marshal(v)
 	if _, ok := v.(checksummed); !ok || err != nil {
 		return value, err

@@ -13,17 +13,17 @@ const (
 	maxCachedRowSize = 2 << 10 // a larger row is decoded each time
 )
 
-// rowCache caches the decoded values of recently read rows. It cannot be stale, because the caller always reads a row's bytes
+// cachingCodec caches the decoded values of recently read rows. It cannot be stale, because the caller always reads a row's bytes
 // from the store, and the cache only maps those bytes to their decoded form. A hash of the bytes selects a slot, and a new row
 // evicts the slot's previous row.
-type rowCache struct {
+type cachingCodec struct {
 	seed  maphash.Seed
 	slots [cacheSlots]atomic.Pointer[cachedRow]
 	log   *slog.Logger // may be nil
 }
 
 // logDamaged logs a row that cannot be decoded or fails its checksum.
-func (d *rowCache) logDamaged(key string, err error) {
+func (d *cachingCodec) logDamaged(key string, err error) {
 	if d != nil && d.log != nil {
 		parts := strings.SplitN(key, "/", 3) // the rest of the key may be a file name, which must not be logged
 		d.log.Error("a row of the store is damaged: the gate denies all access that depends on it",

@@ -49,7 +49,7 @@ const (
 const (
 	KeyGate           = "!gate"      // StoreInfo; sorts first
 	KeyConsents       = "!ok-losses" // gate.usedConsents: the --accept-loss values that have been used
-	KeyCopy           = "!is-copy"   // ownership.CopiedStoreRow
+	KeyCopy           = "!is-copy"   // ownership.StoreCopyMarker
 	KeyFilesAt        = "!files-at"  // gate.filesLocation
 	KeyIdentity       = "!identity"  // Identity
 	KeyLoss           = "!loss"      // the time of the last accepted loss of files
@@ -75,7 +75,7 @@ const (
 	PrefixInvitationInfo = "k/" // + hash of the code: accounts.InvitationRow
 	PrefixHolderGrant    = "l/" // + passport + "/" + grant ID: indexes grants by holder
 	PrefixCustomer       = "m/" // + passport: accounts.CustomerRow
-	PrefixChangeCount    = "n/" // + grant ID: GrantChangeCount
+	PrefixChangeCount    = "n/" // + grant ID: FileChangeCount
 	PrefixOpenGrant      = "o/" // + path + " " + grant ID: indexes open grants by folder
 	PrefixStrandFolder   = "p/" // + path: Folder
 	PrefixUsage          = "q/" // + passport + "/" + month: accounts.MonthlyUsageRow
@@ -260,12 +260,12 @@ type File struct {
 	Act     int64 `cbor:",omitempty"` // the counter of this version's last delete or undelete
 
 	// Lost is set by a replay if this version substitutes for newer versions that the store has lost. See replay.fileHistory.
-	Lost *LostFileVersions `cbor:",omitempty"`
+	Lost *LostVersionCounters `cbor:",omitempty"`
 }
 
-// LostFileVersions summarises the journal entries for those versions of a file that the store has lost. It holds the account's
+// LostVersionCounters summarises the journal entries for those versions of a file that the store has lost. It holds the account's
 // counter at the newest delete, and at the newest undelete.
-type LostFileVersions struct{ Delete, Undelete int64 }
+type LostVersionCounters struct{ Delete, Undelete int64 }
 
 // FailClosed resets a damaged row, so that the file's content appears to be missing and reads report damage.
 func (f *File) FailClosed() { *f = File{} }

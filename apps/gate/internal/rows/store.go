@@ -19,7 +19,7 @@ import (
 // Store gives typed, transactional access to the key-value rows of a storage.Rows. rows.go has the schema.
 type Store struct {
 	Rows  storage.Rows
-	cache *rowCache
+	cache *cachingCodec
 
 	// CountQueue and NoticeQueue run the background work that Update requests after a commit. Either may be nil.
 	//
@@ -30,7 +30,7 @@ type Store struct {
 
 // NewStore returns a store with an empty cache, and without queues.
 func NewStore(r storage.Rows) Store {
-	return Store{Rows: r, cache: &rowCache{seed: maphash.MakeSeed()}}
+	return Store{Rows: r, cache: &cachingCodec{seed: maphash.MakeSeed()}}
 }
 
 // SetLogger sets the logger that reports damaged rows, for all copies of s. Call it before the store is used.
@@ -43,7 +43,7 @@ func (s Store) LogDamagedRow(key string, err error) { s.cache.logDamaged(key, er
 // failure.
 type Txn struct {
 	storage.Txn
-	cache *rowCache
+	cache *cachingCodec
 
 	// Presigned is nil, or a receipt that the caller signed before the update. Signing early lets the update hold the lock for
 	// less time. If the grant has gained another receipt in the meantime, grants.Receipts.add signs a new receipt.
@@ -61,7 +61,7 @@ func (t *Txn) run(fn func(*Txn) error) error {
 	return cmp.Or(t.Err(), err)
 }
 
-func newTxn(r storage.Reader, tx storage.Tx, cache *rowCache) *Txn {
+func newTxn(r storage.Reader, tx storage.Tx, cache *cachingCodec) *Txn {
 	return &Txn{Reader: r, Tx: tx, Codec: cache, cache: cache}
 }
 

@@ -15,8 +15,8 @@ import (
 // in a row under PrefixUncounted. Afterwards package grantfeed checks these grants in the background, and adds the pending
 // changes to their counts.
 
-// GrantChangeCount counts the writes and deletions of the files that a subscribed grant covers.
-type GrantChangeCount struct {
+// FileChangeCount counts the writes and deletions of the files that a subscribed grant covers.
+type FileChangeCount struct {
 	Count  int64
 	Cursor string // key of the grant's entry in the company's grant feed
 }
@@ -72,12 +72,12 @@ func (s Store) RecordFileChange(ctx context.Context, location FileLocation) erro
 	return s.Update(ctx, location.Holder, func(t *Txn) error { t.RecordFileChange(location); return nil })
 }
 
-// AllocateListKey returns the cursor for the next item in the list of receipts or changes that listPrefix identifies. The cursor
+// NextListCursor returns the cursor for the next item in the list of receipts or changes that listPrefix identifies. The cursor
 // is also the end of the item's key. The list's last cursor is stored under listPrefix + "~".
 //
 // The caller holds the lock of the passport or company that owns the list, so cursors rise in commit order. A client that resumes
 // from a cursor therefore skips nothing. Cursors are times, so they keep rising after a restore.
-func (t *Txn) AllocateListKey(listPrefix string, now time.Time) string {
+func (t *Txn) NextListCursor(listPrefix string, now time.Time) string {
 	var last int64
 	t.Get(listPrefix+"~", &last)
 	last = max(last+1, now.UnixMicro())

@@ -108,11 +108,11 @@ func (tk *Service) Authenticate(ctx context.Context, c UnauthenticatedCaller, fr
 	if !slices.Contains(scopes, b.Scope) {
 		return nil, grant.Errorf(vault.WrongScope, "this request needs a token with one of the scopes %v", scopes)
 	}
-	return tk.VerifyTokenKey(ctx, c.From, freshness, b)
+	return tk.CheckClientKeyStillListed(ctx, c.From, freshness, b)
 }
 
-// VerifyTokenKey checks that the client's record still lists the key with which the token was obtained.
-func (tk *Service) VerifyTokenKey(ctx context.Context, source limit.ClientSource, freshness ProofFreshness,
+// CheckClientKeyStillListed checks that the client's record still lists the key with which the token was obtained.
+func (tk *Service) CheckClientKeyStillListed(ctx context.Context, source limit.ClientSource, freshness ProofFreshness,
 	token BearerToken) (caller *AuthenticatedCaller, err error) {
 	caller = &AuthenticatedCaller{Token: token, Holder: token.Scope == vault.ScopeHolder}
 	if _, err := tk.Store.Read(ctx, rows.PrefixAccount+string(token.client), &caller.Account); err != nil {

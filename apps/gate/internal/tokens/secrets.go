@@ -161,11 +161,11 @@ func (ts *Secrets) verify(ctx context.Context, text, sum []byte) (bool, error) {
 	return matches(row), nil
 }
 
-// PersistSecretRevocation records in the store any key theft that this gate has learned of. The old secrets then stay revoked
+// RevokeAfterKeyTheft records in the store any key theft that this gate has learned of. The old secrets then stay revoked
 // after a restart, and other gates reject them too.
 //
 // It also upgrades the store's format, because a database failover can bring back an old format whose secret never expires.
-func (ts *Secrets) PersistSecretRevocation(ctx context.Context) error {
+func (ts *Secrets) RevokeAfterKeyTheft(ctx context.Context) error {
 	row, err := ts.load(ctx)
 	if err != nil {
 		return err

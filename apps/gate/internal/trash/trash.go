@@ -108,7 +108,7 @@ func (tr *Bin) DeleteFolder(t *rows.Txn, folder rows.Folder, cause string) {
 	folder.Frozen = false // the deletion ends a move to another vault
 	t.PutAccount(folder.Holder, a)
 	t.Put(rows.PrefixStrandFolder+folder.Path, folder)
-	accounts.MarkAwayIfNoFolders(t, folder.Holder, time.UnixMicro(folder.Act)) // a customer without folders has left the vault
+	accounts.RecordDepartureIfNoFolders(t, folder.Holder, time.UnixMicro(folder.Act)) // a customer without folders has left the vault
 }
 
 // MarkRemovedIfNoFolders flags a customer as removed if they have no live folder left. Such a customer needs a new invitation.
@@ -131,7 +131,7 @@ func (tr *Bin) UndeleteFolder(t *rows.Txn, folder rows.Folder) {
 	t.Put(rows.PrefixStrandFolder+folder.Path, folder)
 
 	const away = false // having a folder makes the holder a customer again
-	accounts.SetCustomerAway(t, folder.Holder, away, time.UnixMicro(folder.Act))
+	accounts.RecordDepartureOrReturn(t, folder.Holder, away, time.UnixMicro(folder.Act))
 }
 
 // List returns a page of a holder's trash.

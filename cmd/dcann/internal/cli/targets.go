@@ -30,14 +30,14 @@ func CheckOutputPaths(s *program.Session, c *cobra.Command, args []string) (err 
 		if args[last] == "" {
 			return errtag.Usagef("the name of the file is empty: check for an unset shell variable")
 		}
-		if err := s.AddOutputPath(program.OutputKind(t), args[last], args[:last]); err != nil {
+		if err := s.RegisterOutputPath(program.OutputKind(t), args[last], args[:last]); err != nil {
 			return errtag.Usage(err)
 		}
 	}
 
 	c.Flags().VisitAll(func(f *pflag.Flag) {
 		if t := program.OutputKindOf(f); t != "" && err == nil {
-			if refusal := s.AddOutputPath(t, f.Value.String(), args); refusal != nil {
+			if refusal := s.RegisterOutputPath(t, f.Value.String(), args); refusal != nil {
 				err = errtag.Usagef("--%s: %w", f.Name, refusal)
 			}
 		}

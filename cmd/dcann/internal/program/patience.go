@@ -22,7 +22,7 @@ func (n *Network) WithRetries(next http.RoundTripper) http.RoundTripper {
 	if n.session.Retry <= 0 {
 		return next
 	}
-	return retrying{next, n.outages()}
+	return dialRetryTransport{next, n.outages()}
 }
 
 // The method outages returns the outage tracker that all transports of this run share, so that the run waits for each outage only
@@ -42,12 +42,12 @@ func (s *Session) RetryPolicy(shouldRetry func(error) (bool, time.Duration)) ret
 	return retry.Policy{For: s.Retry, First: retryPause, If: shouldRetry}
 }
 
-type retrying struct {
+type dialRetryTransport struct {
 	next    http.RoundTripper
 	outages *listretry.OutageTracker
 }
 
-func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t dialRetryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	for {
 		answer, err := t.next.RoundTrip(r)
 		if failed, ok := errors.AsType[*net.OpError](err); !ok || failed.Op != "dial" || errors.Is(err, ssrf.ErrProhibitedIP) {

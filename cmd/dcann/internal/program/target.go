@@ -136,8 +136,8 @@ func secretError(path string) error {
 	return fmt.Errorf("%s has a key or a recovery sheet, and is never written over: name another file", path)
 }
 
-// AddOutputPath checks an output path, and registers it for Write. otherArgs holds the command's other arguments.
-func (s *Session) AddOutputPath(kind OutputKind, path string, otherArgs []string) error {
+// RegisterOutputPath checks an output path, and registers it for Write. otherArgs holds the command's other arguments.
+func (s *Session) RegisterOutputPath(kind OutputKind, path string, otherArgs []string) error {
 	if s.targets == nil {
 		s.targets = map[string]OutputKind{}
 	}
@@ -212,7 +212,7 @@ func (s *Session) Write(path string, content []byte, mode fs.FileMode) error {
 	if t == "" || t == DownloadFile || t == BackupFile {
 		return fmt.Errorf("%s is not an output path of %s", path, s.Command.CommandPath())
 	}
-	if err := t.CheckSafeToWrite(path); err != nil { // the file may have changed since AddOutputPath
+	if err := t.CheckSafeToWrite(path); err != nil { // the file may have changed since RegisterOutputPath
 		return errtag.Usage(err)
 	}
 

@@ -66,7 +66,7 @@ func TestRecoverySheetIsDetectedInAnyEncoding(t *testing.T) {
 }
 
 // Key files are encrypted with a passphrase. A file that is encrypted to an age key is the user's own data.
-func TestEncryptedFileIsKeyOnlyIfItNeedsPassphrase(t *testing.T) {
+func TestOnlyPassphraseEncryptedAgeFileCountsAsKeyFile(t *testing.T) {
 	t.Parallel()
 	identity, keyErr := age.GenerateHybridIdentity()
 	passphrase, err := age.NewScryptRecipient("secret")

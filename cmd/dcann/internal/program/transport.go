@@ -69,8 +69,8 @@ func loadTLS(ca string, insecure bool) (*tls.Config, error) {
 	return config, nil
 }
 
-// The type transport adds advice to the error if the registry's certificate is rejected.
-type transport struct {
+// tlsAdviceTransport adds advice to the error if the registry's certificate is rejected.
+type tlsAdviceTransport struct {
 	next http.RoundTripper
 	ca   string // --ca
 }
@@ -103,7 +103,7 @@ func (n *Network) Transport() (http.RoundTripper, error) {
 	if err != nil {
 		return nil, err
 	}
-	return transport{shared.unguarded, n.session.CA}, nil
+	return tlsAdviceTransport{shared.unguarded, n.session.CA}, nil
 }
 
 // PublicOnlyTransport returns the transport for addresses that third parties have chosen. The transport blocks private addresses,
@@ -134,7 +134,7 @@ const (
 	ProxyByNameUsage = "like --proxy-all, but the proxy resolves host names and must block private addresses"
 )
 
-func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t tlsAdviceTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	res, err := t.next.RoundTrip(r)
 	if _, unproved := errors.AsType[*tls.CertificateVerificationError](err); unproved {
 		err = fmt.Errorf("%w: %s; for a trial only, add --insecure", err, t.advice(err))
@@ -143,7 +143,7 @@ func (t transport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // The method advice suggests a fix for a certificate verification error.
-func (t transport) advice(err error) string {
+func (t tlsAdviceTransport) advice(err error) string {
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, elsewhere := errors.AsType[x509.HostnameError](err)
 	switch {

@@ -149,7 +149,7 @@ func (s *Settings) checkReadyFile() error {
 
 // The method open runs all checks, and then opens the server. Nothing is written if a check fails.
 func (s *Settings) open(ctx context.Context, p *server.Process) (server.Server, error) {
-	s.Session.Keyring().UseServerAgentTimeout()
+	s.Session.Keyring().UseShortSSHAgentTimeout()
 	if err := s.Role.Load(s); err != nil {
 		return nil, err
 	}

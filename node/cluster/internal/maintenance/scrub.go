@@ -51,8 +51,8 @@ type Scrubber struct {
 	oldestSeen time.Time // when OldestUnscrubbedErasureAge first saw that erasure; zero if none is pending
 }
 
-// ScrubTablesPeriodically scrubs the state's tables, until the node closes.
-func (s *Scrubber) ScrubTablesPeriodically() {
+// ScrubSSTablesPeriodically scrubs the state's tables, until the node closes.
+func (s *Scrubber) ScrubSSTablesPeriodically() {
 	s.repeat(&s.tablesFault, func(ctx context.Context) error {
 		if err := s.scrubDueTables(ctx); err != nil {
 			return err
@@ -62,7 +62,7 @@ func (s *Scrubber) ScrubTablesPeriodically() {
 }
 
 // ScrubRaftLogPeriodically scrubs the Raft log and removes overdue snapshots, until the node closes. It is separate from
-// ScrubTablesPeriodically, so that a slow table compaction does not delay this work.
+// ScrubSSTablesPeriodically, so that a slow table compaction does not delay this work.
 func (s *Scrubber) ScrubRaftLogPeriodically() {
 	last := logScrub{backups: map[fsm.SnapshotInfo]time.Time{}}
 	s.repeat(&s.logFault, func(ctx context.Context) error {

@@ -74,7 +74,7 @@ func (a *Autopilot) Run() {
 }
 
 func (a *Autopilot) start(ctx context.Context) *autopilot.Autopilot {
-	d := &delegate{node: a}
+	d := &autopilotDelegate{node: a}
 	pilot := autopilot.New(SafePromoter{Raft: a.Raft, Committed: a.CommittedMembers}, d,
 		autopilot.WithPromoter(d),
 		autopilot.WithLogger(a.Logger.Named("autopilot")),
@@ -84,8 +84,8 @@ func (a *Autopilot) start(ctx context.Context) *autopilot.Autopilot {
 	return pilot
 }
 
-// A delegate implements the callbacks of raft-autopilot, for one period in which this node leads.
-type delegate struct {
+// An autopilotDelegate implements the callbacks of raft-autopilot, for one period in which this node leads.
+type autopilotDelegate struct {
 	autopilot.StablePromoter
 	node *Autopilot
 
@@ -96,7 +96,7 @@ type delegate struct {
 	lastCall     time.Time // when lastResume was last called
 }
 
-func (d *delegate) AutopilotConfig() *autopilot.Config {
+func (d *autopilotDelegate) AutopilotConfig() *autopilot.Config {
 	return &autopilot.Config{
 		CleanupDeadServers:      d.node.RemoveDeadAfter > 0,
 		LastContactThreshold:    MaxSilence,
@@ -106,10 +106,10 @@ func (d *delegate) AutopilotConfig() *autopilot.Config {
 	}
 }
 
-func (d *delegate) NotifyState(*autopilot.State) {}
+func (d *autopilotDelegate) NotifyState(*autopilot.State) {}
 
 // FetchServerStats implements autopilot.ApplicationIntegration. The numbers come from the members' reports.
-func (d *delegate) FetchServerStats(
+func (d *autopilotDelegate) FetchServerStats(
 	context.Context, map[raft.ServerID]*autopilot.Server,
 ) map[raft.ServerID]*autopilot.ServerStats {
 	stats := make(map[raft.ServerID]*autopilot.ServerStats)
@@ -122,12 +122,12 @@ func (d *delegate) FetchServerStats(
 	return stats
 }
 
-func (d *delegate) KnownServers() map[raft.ServerID]*autopilot.Server {
+func (d *autopilotDelegate) KnownServers() map[raft.ServerID]*autopilot.Server {
 	return d.servers(d.node.Raft.Members(), time.Now())
 }
 
 // The method servers returns all members. A member that has been silent for RemoveDeadAfter is marked as failed.
-func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.ServerID]*autopilot.Server {
+func (d *autopilotDelegate) servers(members raft.Configuration, now time.Time) map[raft.ServerID]*autopilot.Server {
 	resumed := d.lastResume(now)
 	reports := d.node.Reports.All()
 
@@ -161,7 +161,7 @@ func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.S
 // lastResume returns when this node began to lead, or last resumed from a long process pause. A paused leader receives no
 // reports, so a member's silence before that time must not count against the member. A long gap between two calls of lastResume
 // indicates a pause.
-func (d *delegate) lastResume(now time.Time) time.Time {
+func (d *autopilotDelegate) lastResume(now time.Time) time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -174,7 +174,7 @@ func (d *delegate) lastResume(now time.Time) time.Time {
 
 // RemoveFailedServer implements autopilot.ApplicationIntegration, and must not block. It does not retry a failed removal, because
 // raft-autopilot calls this method again in each round until the member is gone.
-func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
+func (d *autopilotDelegate) RemoveFailedServer(server *autopilot.Server) {
 	if !d.removing.CompareAndSwap(false, true) {
 		return
 	}
@@ -193,7 +193,7 @@ func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
 
 // FilterFailedServerRemovals implements autopilot.Promoter. It lets the autopilot remove only dead voters, which make a majority
 // harder to reach. A dead nonvoter does no harm, and may come back.
-func (d *delegate) FilterFailedServerRemovals(
+func (d *autopilotDelegate) FilterFailedServerRemovals(
 	_ *autopilot.Config, _ *autopilot.State, failed *autopilot.FailedServers,
 ) *autopilot.FailedServers {
 	failed.FailedNonVoters = nil
@@ -204,7 +204,7 @@ func (d *delegate) FilterFailedServerRemovals(
 // CalculatePromotionsAndDemotions implements autopilot.Promoter. It filters raft-autopilot's promotions, and keeps only members
 // that could replace the leader (see VoterEligibility). A member that has just rejoined after losing its data must first send
 // reports for StabilizationTime, because raft-autopilot may still remember it as healthy.
-func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
+func (d *autopilotDelegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
 	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
 	reports := d.node.Reports.All()
 

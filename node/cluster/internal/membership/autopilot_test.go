@@ -31,7 +31,7 @@ func TestLeaderPauseDoesNotMarkFollowersDead(t *testing.T) {
 		"the leader listened all the time": {time.Minute, autopilot.NodeFailed},
 		"the leader stood still":           {2 * time.Hour, autopilot.NodeAlive},
 	} {
-		d := &delegate{node: leader}
+		d := &autopilotDelegate{node: leader}
 		var got autopilot.NodeStatus
 		for passed := time.Duration(0); passed <= 2*time.Hour; passed += tt.pollInterval {
 			got = d.servers(members, began.Add(passed))["n3"].NodeStatus
@@ -57,7 +57,7 @@ func TestDeadMemberRemovalIsLoggedOnlyOnSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		removals := slowRemovals{outcomes: make(chan error)}
 		var reported atomic.Int32
-		d := &delegate{node: &Autopilot{Raft: removals, Life: lifecycle.New()}}
+		d := &autopilotDelegate{node: &Autopilot{Raft: removals, Life: lifecycle.New()}}
 		d.node.Event = func(event.Kind, string, ...any) { reported.Add(1) }
 
 		for want, outcome := range []error{raft.ErrLeadershipLost, nil} {

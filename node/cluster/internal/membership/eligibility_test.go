@@ -32,7 +32,7 @@ func TestOnlyUpToDateMemberCanBePromoted(t *testing.T) {
 	}
 }
 
-func TestMissingSettingOrUnsharedFaultPreventsPromotion(t *testing.T) {
+func TestPromotionNeedsLeadersSettingsAndNoExtraFault(t *testing.T) {
 	t.Parallel()
 	var plain report.Report
 	witnessed := report.Report{Settings: []string{"witnesses"}}

@@ -11,7 +11,7 @@ import (
 // A new leader queries the voters for the largest checkpoint that any node has signed. If some replies are missing, an honest
 // witness may have a larger checkpoint than any reply shows. The leader must not mistake that checkpoint for evidence of a
 // rollback.
-func TestLargestCheckpointIsUnknownUnlessAllVotersReply(t *testing.T) {
+func TestLargestSignedSizeIsUnknownUnlessAllVotersReply(t *testing.T) {
 	const timeline = 2
 	n := newTestNode(t)
 
@@ -49,7 +49,7 @@ func TestLargestCheckpointIsUnknownUnlessAllVotersReply(t *testing.T) {
 }
 
 // All voters reply, but the Raft configuration changes during the calls, so a voter may have been missed.
-func TestLargestCheckpointIsUnknownAfterMembershipChange(t *testing.T) {
+func TestLargestSignedSizeIsUnknownIfMembersChange(t *testing.T) {
 	n := newTestNode(t)
 	n.replies = map[string]RootHashReply{"b": {Signed: &logsigner.SignedCheckpointInfo{}}, "c": {Signed: &logsigner.SignedCheckpointInfo{}}}
 	var configIndex uint64
@@ -64,7 +64,7 @@ func TestLargestCheckpointIsUnknownAfterMembershipChange(t *testing.T) {
 }
 
 // A node reports its last signed checkpoint only when it is neither leading nor signing. Otherwise the reply could be outdated.
-func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
+func TestLastCheckpointIsWithheldWhileLeadingOrSigning(t *testing.T) {
 	n := newTestNode(t)
 	noError(t, n.publishNext())
 	reported := func() *logsigner.SignedCheckpointInfo {
@@ -91,7 +91,7 @@ func TestOnlyIdleFollowerReportsLastSignedCheckpoint(t *testing.T) {
 
 // To test its key, a follower signs the published checkpoint again. That signature must not change what the follower reports to
 // later leaders.
-func TestKeyProbeDoesNotChangeSignedConfigIndex(t *testing.T) {
+func TestSigningAgainKeepsRecordedRaftConfigIndex(t *testing.T) {
 	n := newTestNode(t)
 	n.configIndex = 7
 	noError(t, n.publishNext())

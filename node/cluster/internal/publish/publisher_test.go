@@ -84,7 +84,7 @@ func TestPublishingFailsIfKeyIsNotInPolicy(t *testing.T) {
 
 // A restore changes the log's origin. The checkpoint keys in the policy name the old origin, so they stop matching. Every voter
 // warns about the mismatch, but no voter becomes unhealthy.
-func TestNodeOnlyWarnsIfPolicyKeyHasWrongOrigin(t *testing.T) {
+func TestPolicyKeyForAnotherLogCausesWarningNotFault(t *testing.T) {
 	n := newEmptyNode(t)
 	otherLog, err := proof.VerifierKey("registry.example/xz/7", n.LogSigner.Key.Public())
 	noError(t, err)
@@ -114,7 +114,7 @@ func TestKeyCheckIsSkippedUntilNewTimelineBegins(t *testing.T) {
 }
 
 // An objection is a witness's claim that it has cosigned a checkpoint which this log lacks.
-func TestLeaderDoesNotSignIfFollowerRelaysObjection(t *testing.T) {
+func TestWitnessObjectionFromFollowerBlocksSigning(t *testing.T) {
 	n := newTestNode(t)
 	objection := logsigner.Objection{Origin: n.next.Origin, Witness: "one", Size: 99}
 	n.replies = map[string]RootHashReply{"b": {Size: n.next.Size, Root: n.next.Root, Objections: []logsigner.Objection{objection}}}

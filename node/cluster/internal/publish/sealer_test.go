@@ -30,7 +30,7 @@ func TestSealerDoesNotSleepWhenFirstSealIsDue(t *testing.T) {
 
 // New log entries do not wake the backfill early. Each finished backfill flushes the state, which is too costly to do after every
 // write.
-func TestNewLogEntriesDoNotTriggerEarlyBackfill(t *testing.T) {
+func TestNewEntriesDoNotWakeMerkleTreeBackfill(t *testing.T) {
 	n := newEmptyNode(t)
 	n.installPolicy()
 	n.createPassport()

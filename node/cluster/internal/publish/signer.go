@@ -68,7 +68,7 @@ func (s *Signer) IsSlow() bool { return s.latency.SlowStreakDuration() > 0 }
 // sign returns a checkpoint's signed note. configIndex is the index of the current Raft configuration. LogSigner records that
 // index with the signature.
 func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
-	note, err := s.timedLogSigner().SignWithConfigIndex(checkpoint, s.State.Log(), configIndex)
+	note, err := s.timedLogSigner().SignAndRecordConfigIndex(checkpoint, s.State.Log(), configIndex)
 	s.signErr.Set(err)
 	return note, err
 }
@@ -76,16 +76,16 @@ func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, 
 // timedLogSigner returns a copy of the log signer whose signatures are measured in s.latency.
 func (s *Signer) timedLogSigner() *logsigner.Signer {
 	timed := *s.LogSigner
-	timed.Key = timedKey{Signer: s.LogSigner.Key, latency: &s.latency}
+	timed.Key = timedSigner{Signer: s.LogSigner.Key, latency: &s.latency}
 	return &timed
 }
 
-type timedKey struct {
+type timedSigner struct {
 	jws.Signer
 	latency *health.SlowStreakTracker
 }
 
-func (k timedKey) Sign(message []byte) (signature []byte, err error) {
+func (k timedSigner) Sign(message []byte) (signature []byte, err error) {
 	err = k.latency.TimeOperation(func() error {
 		signature, err = k.Signer.Sign(message)
 		return err
@@ -132,7 +132,7 @@ func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
 	if last := s.LogSigner.LastSignedCheckpoint(); last != nil && last.TimelineNumber == checkpoint.Epoch {
 		configIndex = last.ConfigIndex
 	}
-	_, err := s.timedLogSigner().SignWithConfigIndex(checkpoint, s.State.Log(), configIndex)
+	_, err := s.timedLogSigner().SignAndRecordConfigIndex(checkpoint, s.State.Log(), configIndex)
 	return err
 }
 

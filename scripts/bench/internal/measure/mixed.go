@@ -44,7 +44,7 @@ func (n *Node) MeasureMixedLoad(template *population.Population, duration time.D
 	var writing time.Duration
 	writer.Go(func() error {
 		began := time.Now()
-		err := n.SubmitAtRate(people.Size, MixedWritesPerSecond, people.Create)
+		err := n.SubmitAtRate(people.Size, MixedWritesPerSecond, people.SignedCreateOperation)
 		writing = time.Since(began)
 		return err
 	})

@@ -53,7 +53,7 @@ func (n *Node) MeasureLookups(duration time.Duration) (LookupCost, error) {
 // MeasureRestart creates these passports, so that the node has writes to replay. Then it kills and restarts the node, and returns
 // the time until it is ready again.
 func (n *Node) MeasureRestart(people *population.Population) (time.Duration, error) {
-	if err := n.SubmitAll(people.Size, people.Create); err != nil {
+	if err := n.SubmitAll(people.Size, people.SignedCreateOperation); err != nil {
 		return 0, err
 	}
 

@@ -131,8 +131,10 @@ func (p *Population) Passport(number int) *Passport {
 	return passport
 }
 
-// Create returns the operation that creates the passport with this number.
-func (p *Population) Create(passportNumber int) []byte { return p.Passport(passportNumber).Create() }
+// SignedCreateOperation returns the operation that creates the passport with this number.
+func (p *Population) SignedCreateOperation(passportNumber int) []byte {
+	return p.Passport(passportNumber).SignedCreateOperation()
+}
 
 func (p *Passport) sortDigests() {
 	slices.SortFunc(p.digests[:], func(a, b [43]byte) int { return bytes.Compare(a[:], b[:]) })
@@ -141,8 +143,8 @@ func (p *Passport) sortDigests() {
 // IDHash returns the hash in the passport's identifier. The state's rows are in the order of these hashes.
 func (p *Passport) IDHash() [32]byte { return sha256.Sum256(p.createInput()) }
 
-// Create returns the operation that creates the passport.
-func (p *Passport) Create() []byte { return p.sign(p.createInput()) }
+// SignedCreateOperation returns the operation that creates the passport.
+func (p *Passport) SignedCreateOperation() []byte { return p.sign(p.createInput()) }
 
 // NewUnsignedCreateOperation is like Create, but faster: its signature is random bytes.
 func (p *Passport) NewUnsignedCreateOperation() []byte {

@@ -96,9 +96,9 @@ func (e ExitResult) String() string {
 	return fmt.Sprintf("exit status %d: %s", e.Code, e.ExitMessage())
 }
 
-// RunOnForeignData kills the node, and runs it on a data directory that is not the node's own. The run lasts until the node exits
-// or becomes ready, or until ctx is done. The caller has to start the node again.
-func (n *Node) RunOnForeignData(ctx context.Context, dataDir string) (exit ExitResult, err error) {
+// RunOnWrongDataDir kills the node, and runs it on a data directory that is not the node's own. The run lasts until the node
+// exits or becomes ready, or until ctx is done. The caller has to start the node again.
+func (n *Node) RunOnWrongDataDir(ctx context.Context, dataDir string) (exit ExitResult, err error) {
 	err = n.whileStopped(func() (err error) {
 		exit, err = n.runUnready(ctx, dataDir)
 		return err
@@ -106,7 +106,7 @@ func (n *Node) RunOnForeignData(ctx context.Context, dataDir string) (exit ExitR
 	return exit, err
 }
 
-// RunOnSwappedData kills two nodes and runs each on the other's data, as RunOnForeignData does. The caller has to start both
+// RunOnSwappedData kills two nodes and runs each on the other's data, as RunOnWrongDataDir does. The caller has to start both
 // again.
 func (f *Fleet) RunOnSwappedData(ctx context.Context, a, b *Node) (exitA, exitB ExitResult, err error) {
 	err = a.whileStopped(func() error {

@@ -27,7 +27,7 @@ func copiedData(ctx context.Context, l *lane) error {
 	return l.withCopy(ctx, CopiedData, owner, func(data string) error {
 		trying, stop := context.WithTimeout(ctx, recoveryTimeout)
 		defer stop()
-		end, err := n.RunOnForeignData(trying, data)
+		end, err := n.RunOnWrongDataDir(trying, data)
 		if err := errors.Join(err, n.Start()); err != nil {
 			return err
 		}

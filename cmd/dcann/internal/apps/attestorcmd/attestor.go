@@ -37,7 +37,7 @@ import (
 
 // Kind describes the attestor server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "attestor", OrgSetting: "attestor", DefaultAddress: "127.0.0.1:7460", Grace: 10 * time.Second,
-	StorePattern: accountsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
+	StorePattern: accountsFile, New: func() settings.HTTPServerRole { return orgrole.ToKeyCheckingServerRole(new(role)) }}
 
 const (
 	accountsFile = "accounts.db"
@@ -269,7 +269,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (*orgserver.App
 	return &orgserver.AppHooks{Public: handler, Admin: admin, Run: server.JobThatCannotFail(handler.Run), Close: c.Accounts.Close,
 		Checks: func() readiness.CheckList {
 			return readiness.CheckList{
-				readiness.Fail.Check("attesting", handler.CheckReady()),
+				readiness.Fail.NewCheck("attesting", handler.CheckReady()),
 				readiness.Warn.NewCheckFromMessages("client-secret", r.secret.Warnings("oidc-client-secret-file")...),
 			}
 		}}, nil

@@ -37,7 +37,7 @@ import (
 
 // Kind describes the coalition server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "coalition", OrgSetting: "coalition", DefaultAddress: "127.0.0.1:7470", Grace: 10 * time.Second,
-	StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
+	StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToKeyCheckingServerRole(new(role)) }}
 
 const (
 	rowsFile     = "coalition.db"

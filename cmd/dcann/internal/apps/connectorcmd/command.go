@@ -16,7 +16,7 @@ import (
 
 // Kind describes the connector server to the shared settings and startup code.
 var Kind = settings.Kind{Name: "connector", OrgSetting: "company", DefaultAddress: "127.0.0.1:7480", Grace: 10 * time.Second,
-	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToSettingsRoleWithKeyCheck(new(role)) }}
+	HasSecretsFile: true, HasBackups: true, StorePattern: rowsFile, New: func() settings.HTTPServerRole { return orgrole.ToKeyCheckingServerRole(new(role)) }}
 
 func NewCommand(session *program.Session) *cobra.Command {
 	c := serving.ConfigureServerCommand(Kind, session, &cobra.Command{

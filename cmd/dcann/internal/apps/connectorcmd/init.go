@@ -42,7 +42,7 @@ type initOptions struct {
 	dir      orginit.ConfigDir
 	name     string
 	rotation string
-	first    firstSettings
+	first    initialSettings
 }
 
 func newInitCommand(a *program.Session) *cobra.Command {
@@ -273,6 +273,6 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 			}
 		}
 		fmt.Fprintf(w, "4. Give your application the issuer %s, and its id and secrets from %s.\n", s.URL, file)
-		o.dir.PrintAdviceToMoveKeys(w)
+		o.dir.PrintKeySafekeepingAdvice(w)
 	})
 }

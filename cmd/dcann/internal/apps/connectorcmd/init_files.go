@@ -32,9 +32,9 @@ const noCompany = `company: ""`
 var datedScopes = map[string]string{"purchases": "purchase", "transactions": "transaction",
 	"listening": "listening", "viewing": "viewing"}
 
-// firstSettings holds the flags that apply only when the command creates the settings file. settings.tmpl reads the exported
+// initialSettings holds the flags that apply only when the command creates the settings file. settings.tmpl reads the exported
 // fields.
-type firstSettings struct {
+type initialSettings struct {
 	Company, SignKey, URL, Webhook, Purpose, Life, Retention string
 	Scopes, RedirectURIs                                     []string
 	wallets                                                  []string
@@ -50,7 +50,7 @@ type firstSettings struct {
 	names []string // names of these flags
 }
 
-func (s *firstSettings) add(to *pflag.FlagSet) {
+func (s *initialSettings) add(to *pflag.FlagSet) {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringVar(&s.URL, "url", "", "`URL` of the connector on your domain, such as https://shop.example/passport")
 	f.StringSliceVar(&s.Scopes, "scope", []string{"profile", "email"},
@@ -112,10 +112,10 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 }
 
 // BehindProxy reports whether browsers reach the connector through a reverse proxy, as they do in production.
-func (s firstSettings) BehindProxy() bool { return strings.HasPrefix(s.URL, "https://") }
+func (s initialSettings) BehindProxy() bool { return strings.HasPrefix(s.URL, "https://") }
 
 // derive validates the flags, and computes the remaining fields from them.
-func (s *firstSettings) derive() (err error) {
+func (s *initialSettings) derive() (err error) {
 	s.URL = strings.TrimSuffix(input.TrimSpaceAndQuotes(s.URL), "/")
 	s.HTTP = Kind.DefaultAddress
 	s.Shapes = datedScopes

@@ -75,7 +75,7 @@ func (r *role) Open(ctx context.Context, env *orgrole.ServerEnv) (_ *orgserver.A
 	api := env.Drain.Handler(httpservice.NoStoreByDefault(countRequests(env.Metrics, check.guard(c.API))))
 	return &orgserver.AppHooks{Public: check.guard(c.Public), Admin: admin,
 		Checks: func() readiness.CheckList {
-			return append(c.ReadinessChecks(), readiness.Fail.Check("rollback", check.err()))
+			return append(c.ReadinessChecks(), readiness.Fail.NewCheck("rollback", check.err()))
 		},
 		Describe: func(ready *server.Addresses) {
 			ready.Issuer = config.URL

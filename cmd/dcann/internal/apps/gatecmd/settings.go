@@ -18,7 +18,7 @@ type role struct {
 	config      gate.Settings
 	stores      storeSettings
 	revocations string
-	acceptLoss  lossFlag
+	acceptLoss  acceptLossFlag
 	follow      settings.FollowedCountries
 
 	MinFree uint64 `default:"256MiB" setting:"size" help:"reject uploads when free space under --data falls below this"`
@@ -41,19 +41,19 @@ func (r *role) Add(s *settings.Settings) {
 	settings.AnnotateFlags(f, settings.IsPath, "revocations")
 }
 
-// lossFlag is the value of --accept-loss, in the form TIME or TIME/PART+PART. TIME is in RFC 3339 format, and each PART names a
-// lost part of the gate's data. The value may be empty.
-type lossFlag struct {
+// acceptLossFlag is the value of --accept-loss, in the form TIME or TIME/PART+PART. TIME is in RFC 3339 format, and each PART
+// names a lost part of the gate's data. The value may be empty.
+type acceptLossFlag struct {
 	text  string
 	at    time.Time
 	parts []string
 }
 
-func (*lossFlag) Type() string     { return "loss" }
-func (f *lossFlag) String() string { return f.text }
+func (*acceptLossFlag) Type() string     { return "loss" }
+func (f *acceptLossFlag) String() string { return f.text }
 
-func (f *lossFlag) Set(text string) (err error) {
-	*f = lossFlag{text: input.CleanToken(text)}
+func (f *acceptLossFlag) Set(text string) (err error) {
+	*f = acceptLossFlag{text: input.CleanToken(text)}
 	at, parts, named := strings.Cut(f.text, "/")
 	if f.at, err = time.Parse(time.RFC3339, at); err != nil && f.text != "" || f.at.After(time.Now()) {
 		return errors.New("expected a time in the past and what is lost, such as 2026-07-01T12:00:00Z/journal+files")

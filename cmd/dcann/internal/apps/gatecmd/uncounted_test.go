@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/program"
 )
 
-func TestUnknownUsageIsNotShownAsZero(t *testing.T) {
+func TestUncountedStorageUsageIsNotShownAsZero(t *testing.T) {
 	for _, c := range []struct {
 		uncounted bool
 		output    string

@@ -12,7 +12,7 @@ import (
 
 // verify checks a backup by restoring it into stores that discard everything.
 func verify(ctx context.Context, backup io.Reader) (gate.RestoreResult, error) {
-	got, err := gate.Restore(ctx, backup, storage.NopStore{}, noBlobs{}, gate.RestoreOptions{})
+	got, err := gate.Restore(ctx, backup, storage.NopStore{}, discardBlobs{}, gate.RestoreOptions{})
 	if err == nil {
 		_, err = io.Copy(io.Discard, backup)
 	}
@@ -30,18 +30,18 @@ func verdict(r gate.RestoreResult) string {
 	return fmt.Sprintf(`WARNING: it has no good copy of %d of the files: "dcann gate file damaged" lists them`, r.Damaged)
 }
 
-// noBlobs is a storage.Blobs that discards all writes.
-type noBlobs struct{}
+// discardBlobs is a storage.Blobs that discards all writes.
+type discardBlobs struct{}
 
-func (noBlobs) Put(_ context.Context, _ string, r io.Reader) error {
+func (discardBlobs) Put(_ context.Context, _ string, r io.Reader) error {
 	_, err := io.Copy(io.Discard, r)
 	return err
 }
-func (noBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
+func (discardBlobs) Open(context.Context, string) (io.ReadSeekCloser, error) {
 	return nil, storage.ErrNotFound
 }
-func (noBlobs) Delete(context.Context, string) error                               { return nil }
-func (noBlobs) ListFrom(context.Context, string, func(string, string) error) error { return nil }
+func (discardBlobs) Delete(context.Context, string) error                               { return nil }
+func (discardBlobs) ListFrom(context.Context, string, func(string, string) error) error { return nil }
 
 // PrintBackupSummary verifies a gate's backup, and prints a summary of it.
 func PrintBackupSummary(ctx context.Context, session *program.Session, backup io.Reader) error {

@@ -232,6 +232,6 @@ func reportSteps(ctx context.Context, dir orginit.ConfigDir, text []byte) error 
 		}
 		fmt.Fprintln(w)
 		fmt.Fprint(w, "5. Put the revocation journal on another disk, and set up backups: see dcann gate backup --help.\n")
-		dir.PrintAdviceToMoveKeys(w)
+		dir.PrintKeySafekeepingAdvice(w)
 	})
 }

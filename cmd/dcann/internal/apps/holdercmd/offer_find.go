@@ -46,7 +46,7 @@ func listedOffers(ctx context.Context, s *program.Session, host *skew.ServerCloc
 	if err != nil {
 		return nil, err
 	}
-	transport = s.Network().WithRetries(stall.LivenessTransport{Next: clockReader{localhostTransport{transport}, host}, Limit: s.Timeout})
+	transport = s.Network().WithRetries(stall.LivenessTransport{Next: serverClockTransport{localhostTransport{transport}, host}, Limit: s.Timeout})
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, 5*time.Minute)+s.Retry) // the list may be long
 	defer cancel()
 	body, err := offers.DownloadFile(ctx, transport, u.Scheme+"://"+u.Host+offers.Path, offers.MaxListBytes)
@@ -62,13 +62,13 @@ func checkOffer(s *program.Session, o offers.ListedOffer, host *skew.ServerClock
 	return clocks.AnnotateError(o.Verify(clocks.CorrectedTime()), "wallet host")
 }
 
-// clockReader is a RoundTripper that tracks the server's clock from the headers of each response.
-type clockReader struct {
+// serverClockTransport is a RoundTripper that tracks the server's clock from the headers of each response.
+type serverClockTransport struct {
 	next  http.RoundTripper
 	clock *skew.ServerClock
 }
 
-func (t clockReader) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t serverClockTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	sent := time.Now()
 	answer, err := t.next.RoundTrip(r)
 	if err == nil {

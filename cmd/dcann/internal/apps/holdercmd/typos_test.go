@@ -9,7 +9,7 @@ import (
 )
 
 // "dcann compare answer" accepts a number in English or continental notation, or a range A..B.
-func TestComparisonAnswerCanBeNumberOrRange(t *testing.T) {
+func TestCompareAnswerCommandAcceptsNumberOrRange(t *testing.T) {
 	// Bucket 0 begins at -10, bucket 1 at 0, bucket 2 at 851, and bucket 3 at 2000.
 	q := &compare.Questions{Edges: compare.RangeBounds{-10, 0, 851, 2000}}
 

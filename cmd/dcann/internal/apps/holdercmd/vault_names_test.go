@@ -16,7 +16,7 @@ type caseless struct{ files fs.FS }
 
 func (c caseless) Open(name string) (fs.File, error) { return c.files.Open(strings.ToLower(name)) }
 
-func TestDownloadReplacesFileOnlyIfNameIsIdentical(t *testing.T) {
+func TestDownloadKeepsLocalFileWhoseNameDiffersInCase(t *testing.T) {
 	disk := caseless{fstest.MapFS{"scans/a.pdf": {}, "cafe\u0301": {}, "the\u0301": {}, "e\u0301te\u0301": {}}}
 	want := map[string]outfile.OverwritePolicy{
 		"scans/a.pdf": outfile.Replace,

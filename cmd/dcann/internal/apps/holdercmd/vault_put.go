@@ -272,7 +272,7 @@ func (u *uploads) confirmOverwriting(ctx context.Context) error {
 }
 
 func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
-	from := &source{reader: u.session.Stdin}
+	from := &uploadSource{reader: u.session.Stdin}
 	if t.File != "-" {
 		file, err := os.Open(t.File)
 		if err != nil {

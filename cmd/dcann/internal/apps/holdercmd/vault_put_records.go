@@ -17,7 +17,7 @@ import (
 const maxPeek = 64 << 20
 
 // checkKeepsRecords refuses to overwrite a month's file of data records with a file that lacks some of the stored records.
-func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *source) error {
+func (u *uploads) checkKeepsRecords(ctx context.Context, t *transfer, from *uploadSource) error {
 	name, ok := shape.ParseName(t.Name)
 	if u.replace || !ok || name.Month == "" {
 		return nil
@@ -79,7 +79,7 @@ func recordIDs(name shape.Name, content io.Reader) (map[string]bool, error) {
 }
 
 // peek returns the content of a file, or the first maxPeek bytes of a stream. It does not move the position of Read.
-func (s *source) peek() (io.Reader, error) {
+func (s *uploadSource) peek() (io.Reader, error) {
 	if s.file != nil {
 		return io.NewSectionReader(s.file, 0, s.size()), nil
 	}

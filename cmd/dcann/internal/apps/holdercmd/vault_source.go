@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// A source is the local side of an upload. It saves read errors, because the HTTP transport would report them as a vault failure.
-// If the file changes during the upload, the source withholds the last bytes. The vault therefore never receives a complete file
-// that mixes two versions.
-type source struct {
+// An uploadSource is the local side of an upload. It saves read errors, because the HTTP transport would report them as a vault
+// failure. If the file changes during the upload, the source withholds the last bytes. The vault therefore never receives a
+// complete file that mixes two versions.
+type uploadSource struct {
 	reader io.Reader
 	file   *os.File    // nil unless reader is a regular file
 	before fs.FileInfo // the metadata of file, taken before the first read
@@ -25,23 +25,23 @@ type source struct {
 }
 
 // sourceOf returns the source of a file that was just opened.
-func sourceOf(file *os.File) *source {
+func sourceOf(file *os.File) *uploadSource {
 	info, err := file.Stat()
 	if err != nil || !info.Mode().IsRegular() {
-		return &source{reader: file}
+		return &uploadSource{reader: file}
 	}
-	return &source{reader: file, file: file, before: info}
+	return &uploadSource{reader: file, file: file, before: info}
 }
 
 // size returns the length of the upload, or -1 for a stream.
-func (s *source) size() int64 {
+func (s *uploadSource) size() int64 {
 	if s.file == nil {
 		return -1
 	}
 	return s.before.Size()
 }
 
-func (s *source) Read(p []byte) (int, error) {
+func (s *uploadSource) Read(p []byte) (int, error) {
 	// Every byte has been sent, so it does not matter if the file changes now.
 	if s.offset > 0 && s.offset == s.size() {
 		return 0, io.EOF
@@ -60,24 +60,24 @@ func (s *source) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (s *source) modified() bool {
+func (s *uploadSource) modified() bool {
 	now, err := s.file.Stat()
 	return err != nil || now.Size() != s.before.Size() || !now.ModTime().Equal(s.before.ModTime())
 }
 
-func (s *source) fail(err fileError) error {
+func (s *uploadSource) fail(err fileError) error {
 	s.err.Store(&err)
 	return err
 }
 
 // digest returns the SHA-256 of a regular file. It does not move the position of Read.
-func (s *source) digest() (string, error) {
+func (s *uploadSource) digest() (string, error) {
 	return digestOfContent(io.NewSectionReader(s.file, 0, math.MaxInt64))
 }
 
 // The method explain returns the local cause of a failed upload, such as a read error or a modified file. If there is none, it
 // returns err. The argument "announced" is the digest that was sent to the vault, if any.
-func (s *source) explain(err error, announced string) error {
+func (s *uploadSource) explain(err error, announced string) error {
 	if local := s.err.Load(); local != nil {
 		return *local
 	}

@@ -112,9 +112,9 @@ func (d ConfigDir) FetchOrgRecord(ctx context.Context, id registry.ID, role regi
 	return r, err
 }
 
-// PrintAdviceToMoveKeys tells the user to move the rotation key and the backup key off the server, if they are still in the
+// PrintKeySafekeepingAdvice tells the user to move the rotation key and the backup key off the server, if they are still in the
 // directory.
-func (d ConfigDir) PrintAdviceToMoveKeys(w io.Writer) {
+func (d ConfigDir) PrintKeySafekeepingAdvice(w io.Writer) {
 	if _, err := os.Stat(d.Path(RotationKeyFile)); err == nil {
 		fmt.Fprintf(w, "\nMove %s to a safe place. It owns your record, and no server needs it.\n", d.Path(RotationKeyFile))
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Role is like settings.HTTPServerRole, for a server that an organisation runs. ToSettingsRole and ToSettingsRoleWithKeyCheck
+// Role is like settings.HTTPServerRole, for a server that an organisation runs. ToHTTPServerRole and ToKeyCheckingServerRole
 // convert it to a settings.HTTPServerRole.
 type Role interface {
 	settings.RoleSettings
@@ -31,16 +31,16 @@ type ServerEnv struct {
 	*orgserver.Server
 }
 
-// ToSettingsRole returns a settings.HTTPServerRole that opens the given role immediately.
-func ToSettingsRole(orgRole Role) settings.HTTPServerRole { return &role{Role: orgRole} }
+// ToHTTPServerRole returns a settings.HTTPServerRole that opens the given role immediately.
+func ToHTTPServerRole(orgRole Role) settings.HTTPServerRole { return &role{Role: orgRole} }
 
-// ToSettingsRoleWithKeyCheck wraps orgRole in a settings.HTTPServerRole. The wrapper does not open orgRole until the
+// ToKeyCheckingServerRole wraps orgRole in a settings.HTTPServerRole. The wrapper does not open orgRole until the
 // organisation's verified record lists the server's signing key. Errors from orgRole.Load become usage errors.
-func ToSettingsRoleWithKeyCheck(orgRole Role) settings.HTTPServerRole {
+func ToKeyCheckingServerRole(orgRole Role) settings.HTTPServerRole {
 	return &role{Role: orgRole, proved: true}
 }
 
-// OrgRoleOf returns the Role that was passed to ToSettingsRole or ToSettingsRoleWithKeyCheck.
+// OrgRoleOf returns the Role that was passed to ToHTTPServerRole or ToKeyCheckingServerRole.
 func OrgRoleOf(r settings.RoleSettings) Role { return r.(*role).Role }
 
 type role struct {

@@ -2,7 +2,7 @@ package help
 
 import "github.com/spf13/cobra"
 
-// trialPage returns the help topic that walks one person through all roles. TestTrialHelpPageHasWorkingCommands runs its indented
+// trialPage returns the help topic that walks one person through all roles. TestCommandsInDcannHelpTrialWork runs its indented
 // lines as commands.
 func trialPage() *cobra.Command {
 	return &cobra.Command{Use: "trial", Short: "try every role on this machine", Long: trialSteps}

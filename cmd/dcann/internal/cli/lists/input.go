@@ -151,7 +151,7 @@ func (l *Reader) begin() (err error) {
 		}
 	}
 
-	l.Table, err = table.Open(counting{in, &l.read}, table.IdentifierColumn(l.column))
+	l.Table, err = table.Open(countingReader{in, &l.read}, table.IdentifierColumn(l.column))
 	if err != nil {
 		return err
 	}
@@ -183,12 +183,12 @@ func (l *Reader) sayLayout() {
 	}
 }
 
-type counting struct {
+type countingReader struct {
 	io.Reader
 	bytes *int64
 }
 
-func (c counting) Read(p []byte) (int, error) {
+func (c countingReader) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	*c.bytes += int64(n)
 	return n, err

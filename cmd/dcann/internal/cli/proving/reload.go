@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/resolver/trustfile"
 )
 
-// NewReloadingResolver is like NewForList, for a long-running command. The VerifyingResolver reloads its trust file, as a server
-// does.
+// NewReloadingResolver is like NewBulkResolver, for a long-running command. The VerifyingResolver reloads its trust file, as a
+// server does.
 func NewReloadingResolver(ctx context.Context, s *program.Session) (*VerifyingResolver, error) {
 	const backoff = true
 	return newProver(ctx, &VerifyingResolver{session: s, forList: true, reloads: true}, backoff, nil)

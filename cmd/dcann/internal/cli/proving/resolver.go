@@ -133,9 +133,9 @@ func New(ctx context.Context, s *program.Session, firstLookups ...registry.ID) (
 	return newProver(ctx, &VerifyingResolver{session: s}, false, firstLookups)
 }
 
-// NewForList is like New, for a command that calls NewListResolveFunc. With retryWithBackoff, an unresponsive country is retried
-// at increasing intervals.
-func NewForList(ctx context.Context, s *program.Session, retryWithBackoff bool, firstLookups ...registry.ID) (*VerifyingResolver, error) {
+// NewBulkResolver is like New, for a command that calls NewListResolveFunc. With retryWithBackoff, an unresponsive country is
+// retried at increasing intervals.
+func NewBulkResolver(ctx context.Context, s *program.Session, retryWithBackoff bool, firstLookups ...registry.ID) (*VerifyingResolver, error) {
 	return newProver(ctx, &VerifyingResolver{session: s, forList: true}, retryWithBackoff, firstLookups)
 }
 

@@ -39,7 +39,7 @@ func (h *keyHistory) update(c KeyChange) error {
 }
 
 // A record lists only a few keys, but the keyring built from its history must contain all of them, sign-1 to sign-101.
-func TestKeyringRetainsAllKeysAfter100Replacements(t *testing.T) {
+func TestHistoryRetainsAllSigningKeysAfter100Rotations(t *testing.T) {
 	t.Parallel()
 	h := &keyHistory{t: t}
 	first := h.newKey()

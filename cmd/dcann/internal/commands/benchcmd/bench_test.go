@@ -92,7 +92,7 @@ func TestLatencyQuantilesAreAccurateToOnePercent(t *testing.T) {
 	}
 }
 
-func TestPickerFollowsZipfDistribution(t *testing.T) {
+func TestRandomIDPickerFollowsZipfDistribution(t *testing.T) {
 	t.Parallel()
 	pick, err := newPicker(zipf, 50_000, 0)
 	if err != nil {
@@ -205,7 +205,7 @@ func TestLatencyIsMeasuredFromScheduledTime(t *testing.T) {
 }
 
 // A batch that never finished leaves NUL bytes in the identifier file. "bench fill" must resume at that batch.
-func TestFillResumesAtFirstUnfinishedBatch(t *testing.T) {
+func TestBenchFillResumesAtFirstUnfinishedBatch(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")
 	line := string(testProvider) + "\n"

@@ -8,7 +8,7 @@ import (
 )
 
 // "bench fill" writes to its identifier file, so it must reject a file with any other content.
-func TestFillRefusesToResumeFromUnrelatedFile(t *testing.T) {
+func TestBenchFillRefusesToOverwriteUnrelatedFile(t *testing.T) {
 	id := string(testProvider) + "\n"
 	gap := strings.Repeat("\x00", lineLen)
 	const refused = -1

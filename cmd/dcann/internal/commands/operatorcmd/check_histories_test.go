@@ -44,7 +44,7 @@ func serveNode(t *testing.T, n http.Handler) (address string) {
 	return memnet.Serve(t, n).Listener.Addr().String()
 }
 
-func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
+func TestFullClusterCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
 	bad := scriptedNode{
 		"/histories?after=":  `{"verified":5,"unverifiable":1,"firstBadEntry":"2026-07-02T00:00:00.000Z","next":"a"}`,
 		"/histories?after=a": `{"verified":2,"unverifiable":1,"firstBadEntry":"2026-07-01T00:00:00.000Z"}`,
@@ -82,7 +82,7 @@ func TestFullCheckFailsOnlyForUnverifiableRecords(t *testing.T) {
 }
 
 // Verifying a large registry's histories takes hours, and the operator of a damaged node needs the result immediately.
-func TestFullCheckSkipsHistoriesIfStateIsDamaged(t *testing.T) {
+func TestFullClusterCheckSkipsHistoriesIfStateIsDamaged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		node := scriptedNode{
 			wire.PathClock:      `{}`,

@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestRemainingVotersMustFormHealthyMajority(t *testing.T) {
+func TestStoppingNodesMustLeaveHealthyMajority(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		without   string

@@ -200,7 +200,7 @@ func (i *clusterInit) addNodes(a *program.Session, plan []provision.Node) error 
 	if err := addition.Write(); err != nil {
 		return err
 	}
-	return showPlan(a, addition.Cluster, plan, addition.VoterConfigFile())
+	return showPlan(a, addition.Cluster, plan, addition.ExistingVoterConfigFile())
 }
 
 // showPlan prints what was written, and the commands to run next. Those commands pass the file "asked" as --config.

@@ -83,7 +83,7 @@ func TestStatusWarnsIfLeaderCannotSign(t *testing.T) {
 
 // Each case modifies a healthy cluster of two voters and a replica. The case gives the expected exit code of "cluster status
 // --check", and the expected number of voters from votersOf. Zero voters means that votersOf must fail.
-func TestExitCodeReflectsClusterHealth(t *testing.T) {
+func TestStatusCheckExitCodeReflectsClusterHealth(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		change       func(*wire.Overview)

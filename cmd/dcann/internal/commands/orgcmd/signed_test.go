@@ -8,7 +8,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-func TestSignedByFindsAccreditationKeyNotInAnyPolicy(t *testing.T) {
+func TestAccreditationKeyIsRecognisedByStatusItSigned(t *testing.T) {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {
 		t.Fatal(err)

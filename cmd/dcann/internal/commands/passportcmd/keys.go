@@ -125,7 +125,7 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 		if rank < len(before.Rotation) && slices.ContainsFunc(before.Rotation[rank+1:], isDropped) {
 			return opts.choice.RejectCompromisedKeys(s, r, nil, before.Keys)
 		}
-		recordcmd.PrintRemainingKeys(s, before.Keys, r)
+		recordcmd.WarnOfKeysStillListed(s, before.Keys, r)
 		return nil
 	})
 }

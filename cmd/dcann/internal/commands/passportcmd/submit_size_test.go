@@ -8,7 +8,7 @@ import (
 )
 
 // Each file ends in NUL bytes, so the check would fail if it read the whole file as text.
-func TestOnlyDecisionFileMayExceedSizeLimit(t *testing.T) {
+func TestSubmitAcceptsLargeFileOnlyForAccreditations(t *testing.T) {
 	for beginning, wantTaken := range map[string]bool{
 		`{"v":1,"type":"dcann-decisions","policy":{},"decisions":[`: true,
 		`{ "decisions": [`: true,

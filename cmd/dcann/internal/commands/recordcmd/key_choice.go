@@ -72,7 +72,7 @@ func (c *KeysToKeepFlags) EditRecoveryDraft(s *program.Session, history *registr
 func (c *KeysToKeepFlags) RejectCompromisedKeys(s *program.Session, r *registry.Record, undoneSigners []jws.Multikey,
 	suspectKeys []registry.Key) error {
 	if c.Keep {
-		PrintRemainingKeys(s, suspectKeys, r)
+		WarnOfKeysStillListed(s, suspectKeys, r)
 		return nil
 	}
 
@@ -98,8 +98,8 @@ func (c *KeysToKeepFlags) RejectCompromisedKeys(s *program.Session, r *registry.
 		"--remove, and add --keep-keys if any are to stay", strings.Join(doubts, ", or "))
 }
 
-// PrintRemainingKeys prints which of keysToCheck can still sign for the record.
-func PrintRemainingKeys(s *program.Session, keysToCheck []registry.Key, record *registry.Record) {
+// WarnOfKeysStillListed prints which of keysToCheck can still sign for the record.
+func WarnOfKeysStillListed(s *program.Session, keysToCheck []registry.Key, record *registry.Record) {
 	ids, described := remainingKeys(keysToCheck, record)
 	if ids == nil {
 		return

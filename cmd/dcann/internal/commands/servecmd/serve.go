@@ -97,7 +97,7 @@ func (r *nodeRole) Check(s *settings.Settings) (err error) {
 // Load reads the checkpoint key on the node's behalf, because the node itself reads only unencrypted PKCS#8.
 func (r *nodeRole) Load(s *settings.Settings) (err error) {
 	c := &r.config
-	s.Session.Keyring().UseServerAgentTimeout()
+	s.Session.Keyring().UseShortSSHAgentTimeout()
 	if c.CheckpointKey == "" {
 		return nil
 	}

@@ -158,7 +158,7 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 		if one {
 			return proving.New(ctx, s, first...)
 		}
-		return proving.NewForList(ctx, s, opts.keepGoing, first...)
+		return proving.NewBulkResolver(ctx, s, opts.keepGoing, first...)
 	})
 	switch {
 	case err == nil:

@@ -87,7 +87,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 		defer p.Resolver.Close()
 		env.Feed = p.Resolver
 		env.NextRound = p.ResetBeforeRereadingList
-		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
+		env.Resolve = func(ctx context.Context, r watch.LookupBatch) ([]watch.LookupResult, error) {
 			return answersOf(ctx, r.Items, p.NewListResolveFuncWithOptions(proving.ListOptions{KeepGoing: true, After: r.After, Published: r.Urgent}))
 		}
 		if p.Follower != nil && !opts.untilNow {
@@ -104,7 +104,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 			return err
 		}
 		defer node.Close()
-		env.Resolve = func(ctx context.Context, r watch.Request) ([]watch.LookupResult, error) {
+		env.Resolve = func(ctx context.Context, r watch.LookupBatch) ([]watch.LookupResult, error) {
 			return answersOf(ctx, r.Items, unverifiedResolver(node))
 		}
 	}

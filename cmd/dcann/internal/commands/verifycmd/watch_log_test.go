@@ -11,7 +11,7 @@ import (
 
 // A watch of one record skips seals and other records' changes. If a restore loses only such entries, there is nothing to
 // retract.
-func TestWatchRetractsOnlyPrintedChangesAfterRestore(t *testing.T) {
+func TestWatchReportsRestoreOnlyIfPrintedChangeWasLost(t *testing.T) {
 	for kept, want := range map[uint64]bool{3: true, 4: false, 5: false} {
 		var stdout strings.Builder
 		out := logOutput{session: &program.Session{Stdout: &stdout, Stderr: io.Discard, Output: "json"}}

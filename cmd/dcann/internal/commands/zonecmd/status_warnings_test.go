@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestNodeWarningsOmitNoWitnessWarning(t *testing.T) {
+func TestZoneStatusHidesNodeWarningAboutLackOfWitnesses(t *testing.T) {
 	t.Parallel()
 	const report = `{"ready":true,"warnings":["alone","stale"],"checks":[{"name":"no-witness","level":"warn","text":"alone"}]}`
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, report) }))

@@ -9,7 +9,7 @@ import (
 )
 
 // One country's proof cannot show the endpoint of a foreign vault. The output must not make that vault look revoked.
-func TestForeignVaultIsNotShownAsRevoked(t *testing.T) {
+func TestVaultInOtherCountryIsNotShownAsRevoked(t *testing.T) {
 	t.Parallel()
 	for why, nowhere := range map[registry.Withheld]bool{registry.ProviderForeign: false, registry.ProviderRevoked: true} {
 		strand := proof.Strand{Withheld: why}
