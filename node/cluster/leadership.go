@@ -153,7 +153,8 @@ func (l *leadership) stopProposing() {
 }
 
 // Explain returns the reason why this node cannot serve a request, if it knows one: it has stopped, its disk has failed or is
-// full, or its clock is suspect. Otherwise it returns err. If err says that a write's outcome is unknown, the result says so too.
+// full, or its clock is suspect. Raft's own errors do not name these causes. If no cause is known, Explain returns err. If err
+// says that a write's outcome is unknown, the result says so too.
 func (l *leadership) Explain(err error) error {
 	fault := l.ownFault()
 	switch {

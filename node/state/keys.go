@@ -14,7 +14,7 @@ import (
 const (
 	// In the keys below, "strand" is the digest of the strand's disclosure.
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: a provider's acceptance or withdrawal of the strand
-	spaceStrand     = 'b' // ref ‖ strand: the latest acceptance of a strand whose disclosure has been deleted
+	spaceStrand     = 'b' // ref ‖ strand: the acceptance state of a strand whose disclosure has been deleted
 
 	spaceSalt       = 'c' // ref ‖ seq 8: the salt of operation seq, if another country accepted that operation
 	spaceDisclosure = 'd' // ref ‖ strand: disclosure of a removed strand, kept while the removal can be undone

@@ -46,7 +46,7 @@ type Sealer struct {
 	Publisher *Publisher
 
 	// Only the goroutine of Run uses these fields.
-	backfilling bool                 // the backfill has begun, but is not complete
+	backfilling bool                 // the last backfill step succeeded, and more steps remain
 	dryRunErr   error                // the last result of dryRun's trial seal
 	loggedZone  registry.ZoneVersion // the last root zone version known to be in the log
 }
