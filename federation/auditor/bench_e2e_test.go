@@ -64,7 +64,7 @@ func BenchmarkAudit(b *testing.B) {
 		c.run(upgraded, "upgrade from the baseline")
 	}
 
-	c.grow(min(passports/100, 1600)) // too few leaves to trigger a flush, so the restart must replay them all
+	c.grow(min(passports/100, 1600)) // worst case: just too few leaves to trigger a flush, so the restart replays them all
 	for _, p := range programs {
 		c.killAfterAudit(p)
 	}

@@ -22,7 +22,7 @@ import (
 
 const testProvider = registry.ID("did:dcann:xz:bciqaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa")
 
-// The generator builds operations without package registry, so check that the registry accepts them and their signatures.
+// The generator writes its operations' JSON by hand, so check that the registry accepts them and their signatures.
 func TestGeneratedPassportsPassRegistryValidation(t *testing.T) {
 	t.Parallel()
 	people := &population{seed: "test", country: "xz", provider: testProvider}
