@@ -88,7 +88,7 @@ func (f *freshness) advance(t health.ClockReading) {
 	}
 }
 
-// recordCommit records the leader's commit index as of time t, which may be an upper bound. It then calls recordApplied.
+// recordCommit records that the commit index at time t was at most "commit". It then calls recordApplied.
 func (f *freshness) recordCommit(t health.ClockReading, commit, applied uint64) {
 	_ = f.mu.Acquire(context.Background(), 1)
 	f.latest = &commitPoint{t, commit}
