@@ -120,8 +120,8 @@ func (a *answer) trustUnder(reg Registry) freshness.TrustStatus {
 		return freshness.SameTrust
 	}
 
-	// The trust file has changed. The answer stays valid if all its keys are still trusted, unless the user's own trust file
-	// overrides the root zone.
+	// The signers from the trust file or the root zone have changed. The answer stays valid if all its keys are still trusted,
+	// unless the user's own trust file overrides the root zone.
 	trusted := trustedKeyHashes(reg.Signers, a.Proof.Origin)
 	withdrawn := func(k uint32) bool { return !slices.Contains(trusted, k) }
 	if reg.overridesZone || a.Keys == nil || slices.ContainsFunc(a.Keys, withdrawn) {

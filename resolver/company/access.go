@@ -47,7 +47,8 @@ func newAccess(c *Company, conn *connection) *Access {
 }
 
 // next returns the state for a new connection. The old grant's strand URLs stay usable where possible. If a path is not in the
-// new grant, it maps to the new path at the same index, provided that both grants have the same number of paths.
+// new grant, or the provider has changed, the path maps to the new path at the same index. That requires both grants to have the
+// same number of paths.
 func (s *state) next(conn *connection) *state {
 	paths := map[string]string{}
 	maps.Copy(paths, s.paths)
