@@ -43,7 +43,8 @@ type release struct {
 type gateRow struct {
 	Cursor  string `json:"cursor"` // the position of the last receipt read
 	Members int    `json:"members"`
-	// Dropped is the cursor just before the first grant that was not stored because of MaxMembers. It is nil if there is none.
+	// Dropped is the cursor from which to reread the receipts. It lies just before the first receipt whose grant was not stored
+	// because of MaxMembers, and is nil if there is no such receipt.
 	Dropped *string `json:"dropped,omitzero"`
 }
 

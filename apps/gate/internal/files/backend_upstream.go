@@ -302,7 +302,7 @@ func (p UpstreamBackend) ClearFolder(ctx context.Context, folder rows.Folder) er
 	}
 
 	err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())
-	// The upstream was too full to be tested. The deletion may have freed enough space, so run the test again.
+	// The upstream may have been too full to be tested. The deletion may have freed enough space, so run the test again.
 	if err == nil && errors.Is(doubt, upstream.ErrNoScratch) && p.testResult(ctx, "") == nil {
 		doubt = nil
 		err = p.Vault.RemoveAll(ctx, at.RelativeURLPath())

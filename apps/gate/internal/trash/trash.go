@@ -69,7 +69,7 @@ func (tr *Bin) ReplaceFile(t *rows.Txn, target rows.FileLocation, newFile *rows.
 }
 
 // ReplaceFileWithoutJournal is like ReplaceFile, but adds no journal entry. deletionCounter is the counter of the deletion's
-// journal entry, or 0 if there is none. The result is the key of the old version in the trash.
+// journal entry, or 0 if no counter needs to be recorded. The result is the key of the old version in the trash.
 func (tr *Bin) ReplaceFileWithoutJournal(t *rows.Txn, target rows.FileLocation, newFile *rows.File, withTrashChange rows.Usage,
 	deletionCounter int64) (trashKey string) {
 	var p rows.Folder
