@@ -59,8 +59,8 @@ type EffectiveOperation struct {
 	Base   uint64
 	Strong bool // the base record's strongest rotation key signed the operation, so it cannot be undone
 
-	// First is the strongest rotation key of the base record, or empty if Strong is set. This operation becomes final once that
-	// key signs a later one, because a recovery would have to undo both, and no key outranks First.
+	// First is the strongest rotation key of the base record, or empty if Strong is set. This operation cannot be undone while
+	// the stack holds a later one signed by that key, because a recovery would have to undo both, and no key outranks First.
 	First jws.Multikey
 }
 

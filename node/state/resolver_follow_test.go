@@ -58,7 +58,7 @@ type followedHistory struct {
 	providers  []*org // one in xa and one in xb
 	holders    []followedHolder
 	ids        []registry.ID          // every ID that the test looks up
-	formerLogs string                 // trust file lines for the logs of earlier timelines
+	formerLogs string                 // extra trust file lines: earlier timelines' logs, and successor lines
 	observe    func(*followedHistory) // runs after each change is published
 
 	turn                 sync.Mutex // the test holds this lock while it changes the network

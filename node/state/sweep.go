@@ -206,7 +206,7 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 	}
 }
 
-// The method due notes that a task has been scheduled for time t, so that firstDue remains the time of the earliest task.
+// The method due notes that a task has been scheduled for time t, so that firstDue remains a lower bound for all tasks.
 func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
 // dueBefore returns the keys of up to limit tasks that are due at the given time, in order. It also updates firstDue.

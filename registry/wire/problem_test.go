@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The map "statuses" is a copy of the table of error kinds and HTTP statuses in registry/DESIGN.md.
+// The map "statuses" gives the expected HTTP status of each error kind.
 var statuses = map[registry.Kind]int{
 	registry.Invalid:      400,
 	registry.Unauthorised: 401,
