@@ -64,7 +64,7 @@ func sameAnswer(a, b *grant.Content) bool {
 }
 
 // unanswered returns the grants in unanswered/ that answer the same request as c and may be in force. These are the grants that
-// are live at their gate, and those that were sent less than inFlight ago and may still arrive.
+// still need revoking (see Grant.toRevoke), and those that were sent less than inFlight ago and may still arrive.
 func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*Grant, _ error) {
 	entries, err := hostfs.ReadDir(ds.path(""))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

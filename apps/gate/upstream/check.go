@@ -110,7 +110,7 @@ func (f folder) checkPreconditions(ctx context.Context) (string, error) {
 
 func (f folder) checkETags(ctx context.Context) (string, error) {
 	var last File
-	for _, content := range []string{"1", "2", "3"} { // two consecutive writes among these three fall in the same second
+	for _, content := range []string{"1", "2", "3"} { // at least two of these three quick writes fall in the same second
 		file, err := f.store(ctx, "tagged", content)
 		switch {
 		case err != nil:

@@ -48,7 +48,7 @@ func (v *Client) Delete(ctx context.Context, dir, name string, precondition func
 	if kind, err := f.kindOf(ctx, dir+name); err != nil || kind != kindFile {
 		return err
 	}
-	if kept, err := v.HasEntryWithExactName(ctx, dir, name); err != nil || !kept { // kindOf may ignore letter case
+	if kept, err := v.HasEntryWithExactName(ctx, dir, name); err != nil || !kept { // kindOf may have matched a similar name
 		return err
 	}
 	return errors.New("the upstream has accepted a DELETE, but still has the file: run dcann gate check")

@@ -46,7 +46,8 @@ func TestEveryHolderCommandHandlesWrongClock(t *testing.T) {
 }
 
 // tryWithClock runs an action while the holder's clock is off by the given offset. Up to proof.MaxAge, the command must work.
-// Beyond that, it may fail with an error that contains the text in "words". "grant revoke" must work at any offset.
+// Beyond that, it may fail with an error that contains the text in "words". Even then, a command in revokingCommands must
+// send its revocations. "grant revoke" must work at any offset.
 func (f *proxyFixture) tryWithClock(command string, a action, offset time.Duration, words string) {
 	trial := actionTrial{action: a}
 

@@ -151,7 +151,8 @@ func (f *codeFile) finish(results []admin.Invitation) error {
 		return err
 	}
 	rest, continues := bytes.CutPrefix(rows.Bytes(), written)
-	// If the bytes on disk are not the start of these rows, the file was edited. Write all the rows, even if some repeat.
+	// If the bytes on disk are not the start of these rows, the file was edited. Write all the rows, because a repeated
+	// row is better than a lost code.
 	if !continues {
 		rest = append([]byte("\n"), rest...)
 	}
