@@ -146,7 +146,7 @@ func (p *Passport) IDHash() [32]byte { return sha256.Sum256(p.createInput()) }
 // SignedCreateOperation returns the operation that creates the passport.
 func (p *Passport) SignedCreateOperation() []byte { return p.sign(p.createInput()) }
 
-// NewUnsignedCreateOperation is like Create, but faster: its signature is random bytes.
+// NewUnsignedCreateOperation is like SignedCreateOperation, but faster: its signature is random bytes.
 func (p *Passport) NewUnsignedCreateOperation() []byte {
 	return p.operation(p.createInput(), p.noise[:])
 }
