@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/theupdateframework/go-tuf/v2/metadata"
+
 	"github.com/dcann/dcann/internal/cause"
 	"github.com/dcann/dcann/internal/hostfs"
 	"github.com/dcann/dcann/registry"
@@ -77,6 +79,9 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 func (f *Follower) load() error {
 	ctx := context.Background()
 	d := f.config.Dir
+	if f.copyMatchesMemory() {
+		return nil
+	}
 
 	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit, as the copy accumulates roots over many refreshes
 	if err != nil {
@@ -108,6 +113,24 @@ func (f *Follower) load() error {
 		f.setZone(z)
 	}
 	return nil
+}
+
+// copyMatchesMemory reports whether the directory has the verified files that are in use, byte for byte, and no newer root.
+// Verifying them again would give the same zone, and would take most of a refresh's CPU time. The caller holds f.mu.
+func (f *Follower) copyMatchesMemory() bool {
+	z := f.Zone()
+	if z == nil {
+		return false
+	}
+
+	ctx := context.Background()
+	for _, file := range slices.Concat(f.roots, z.files) {
+		if text, err := Read(ctx, f.config.Dir, file.Name); err != nil || !bytes.Equal(text, file.Text) {
+			return false
+		}
+	}
+	_, err := Read(ctx, f.config.Dir, RoleFile(metadata.ROOT, z.Version.Root.Version+1))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // setZone makes z the current zone. The caller holds f.mu.
