@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dcann/dcann/internal/input"
@@ -33,14 +34,30 @@ var wordBreak = regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z])`)
 // TaggedFields returns the fields that have a `help`, `default` or `setting` tag, in declaration order.
 func TaggedFields(settings any) (all []Field) {
 	value := reflect.Indirect(reflect.ValueOf(settings))
-	for _, field := range reflect.VisibleFields(value.Type()) {
+	for _, field := range declaredSettings(value.Type()) {
+		all = append(all, Field{Name: field.Name, Value: value.FieldByIndex(field.Index), Tag: field.Tag})
+	}
+	return all
+}
+
+// declarations caches the results of declaredSettings by type. Each of a server's subcommands asks for the same types.
+var declarations sync.Map
+
+// declaredSettings returns the tagged fields of a struct type, with the flag's name in place of each field's name.
+func declaredSettings(t reflect.Type) (tagged []reflect.StructField) {
+	if cached, ok := declarations.Load(t); ok {
+		return cached.([]reflect.StructField)
+	}
+
+	for _, field := range reflect.VisibleFields(t) {
 		if cmp.Or(field.Tag.Get("help"), field.Tag.Get("default"), field.Tag.Get("setting")) == "" {
 			continue
 		}
-		name := strings.ToLower(wordBreak.ReplaceAllString(field.Name, "$1$3-$2$4"))
-		all = append(all, Field{Name: cmp.Or(field.Tag.Get("flag"), name), Value: value.FieldByIndex(field.Index), Tag: field.Tag})
+		field.Name = cmp.Or(field.Tag.Get("flag"), strings.ToLower(wordBreak.ReplaceAllString(field.Name, "$1$3-$2$4")))
+		tagged = append(tagged, field)
 	}
-	return all
+	declarations.Store(t, tagged)
+	return tagged
 }
 
 // HasOption reports whether the field's comma-separated `setting` tag contains tagOption.
