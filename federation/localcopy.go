@@ -119,7 +119,7 @@ func (f *Follower) load() error {
 // Verifying them again would give the same zone, and would take most of a refresh's CPU time. The caller holds f.mu.
 func (f *Follower) copyMatchesMemory() bool {
 	z := f.Zone()
-	if z == nil {
+	if z == nil || !bytes.Equal(z.rootText, f.roots[len(f.roots)-1].Text) { // z was not verified against the newest root
 		return false
 	}
 

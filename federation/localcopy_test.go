@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
@@ -46,6 +47,24 @@ func TestRunningFollowerTrustsRootThatAnotherProcessStored(t *testing.T) {
 
 	restoreOldZone()
 	fx.wantError(fx.follower.RefreshFrom(t.Context(), fx.dir), registry.Unverifiable, "got 0, want 1")
+}
+
+func TestRunningFollowerKeepsReportingConflictingRootInItsCopy(t *testing.T) {
+	t.Parallel()
+	fx := newFixture(t)
+	restoreFirstZone := fx.backup()
+	fx.publishNewRoot()
+	fx.must(fx.refresh())
+
+	// The board signs another root with the same version, which differs in its expiry.
+	restoreFirstZone()
+	fx.now = fx.now.Add(time.Minute)
+	fx.publishNewRoot()
+	fx.must(fx.follower.Dir().Write(federation.File{Name: "2.root.json", Text: fx.read("2.root.json")}))
+
+	for range 2 { // the first call reads the conflicting root into memory
+		fx.wantError(fx.follower.Load(), registry.Invalid, "is damaged")
+	}
 }
 
 // publishNewRoot publishes a root with the same board, and with the fixture's current online key.

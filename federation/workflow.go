@@ -178,9 +178,10 @@ func Open(ctx context.Context, trustedRoot []byte, source Source) (*Zone, error)
 // A loader fetches the timestamp, snapshot, targets and countries.json, and verifies them against one root. The go-tuf library
 // checks their signatures, hashes and versions.
 type loader struct {
-	trusted *trustedmetadata.TrustedMetadata
-	from    Source
-	files   []File // the verified files, in reverse order of fetching
+	trusted  *trustedmetadata.TrustedMetadata
+	rootText []byte
+	from     Source
+	files    []File // the verified files, in reverse order of fetching
 }
 
 // newLoader returns a loader that trusts this root file.
@@ -198,7 +199,7 @@ func newLoader(root []byte, from Source) (_ *loader, err error) {
 	}
 
 	t.RefTime = time.Time{} // disables go-tuf's expiry checks; Zone.CheckTime performs them
-	return &loader{trusted: t, from: from}, nil
+	return &loader{trusted: t, rootText: root, from: from}, nil
 }
 
 func (r *loader) root() Role {
@@ -301,7 +302,7 @@ func (r *loader) loadRest(ctx context.Context) (_ *Zone, err error) {
 
 	t := r.trusted
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
-	z := &Zone{Countries: countries, Root: t.Root, files: r.files, signers: new(sync.Map)}
+	z := &Zone{Countries: countries, Root: t.Root, rootText: r.rootText, files: r.files, signers: new(sync.Map)}
 	z.Version.Root = registry.RoleVersion{Version: t.Root.Signed.Version, SHA256: Digest(t.Root.Signed)}
 	z.Version.Targets = registry.RoleVersion{Version: targets.Version, SHA256: Digest(targets)}
 

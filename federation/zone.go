@@ -40,7 +40,8 @@ type Zone struct {
 	Root    *metadata.Metadata[metadata.RootType]
 	Roles   [4]Role // root, targets, snapshot, timestamp
 
-	files []File // countries.json, targets, snapshot and timestamp, in this order
+	rootText []byte // the root file that the zone was verified against
+	files    []File // countries.json, targets, snapshot and timestamp, in this order
 	// The field "signers" caches a *proof.Trust for each country. Zones with the same Version share the cache.
 	signers *sync.Map
 }
