@@ -21,7 +21,7 @@ type prefetchingSource struct {
 	newRoot  bool   // the source has a newer root, so the prefetched timestamp may be outdated
 }
 
-// withEarlyTimestamp wraps a source in an prefetchingSource for a single refresh. Call the returned function when the refresh
+// withEarlyTimestamp wraps a source in a prefetchingSource for a single refresh. Call the returned function when the refresh
 // ends.
 func withEarlyTimestamp(ctx context.Context, from Source) (_ Source, stop func()) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -66,7 +66,7 @@ func publicKeyOf(verifier string) ed25519.PublicKey {
 	return raw[1:] // drop the algorithm byte
 }
 
-// A keyring queries its TrustedKeySources in turn, each at most once, and stops when it finds the key. A source that uses the
+// A keyring queries its sources in turn, each at most once, and stops when it finds the key. A source that uses the
 // network is thus not queried if an earlier source has the key, for example the node's own key file.
 type keyring struct {
 	unasked []TrustedKeySource

@@ -23,7 +23,7 @@ const (
 	BackupsPage = "docs/backups.md"
 	// ContainersPage needs a release and a container engine. The suite "containers" runs its commands.
 	ContainersPage = "docs/guides/containers.md"
-	// UpgradingPage needs two releases. The suite "runbook" runs its commands.
+	// UpgradingPage needs two releases. The suite "operations" runs its commands.
 	UpgradingPage = "docs/upgrading.md"
 	// OlderDataPage needs the packages. scripts/release/check-packages.sh runs its commands.
 	OlderDataPage = "docs/reference/older-data.md"
@@ -32,8 +32,8 @@ const (
 // ThreeServersHeading is the heading in RunningPage after which the commands need real servers instead of one machine.
 const ThreeServersHeading = "\n## Three servers\n"
 
-// ProcedurePages are the pages with the operator's procedures. Their commands name hosts and need systemd, so the suite "runbook"
-// runs them.
+// ProcedurePages are the pages with the operator's procedures. Their commands name hosts and need systemd, so the suite
+// "operations" runs them.
 var ProcedurePages = []string{
 	"docs/operating.md", "docs/runbook.md", "docs/disaster.md",
 	"docs/guides/keys.md", "docs/guides/restoring.md",
